@@ -73,7 +73,7 @@ endfunction()
 # same program with nothing lazy: packaging reads the dependencies from it. drom-core is the shared form,
 # for its test.
 function(drom_program)
-  drom_folder(drom_cli ${PROJECT_SOURCE_DIR}/src/app/cli cli COLD .)
+  drom_folder(drom_cli ${PROJECT_SOURCE_DIR}/src/app/cli cli COLD . WITHOUT ^main)
   target_link_libraries(drom_cli PUBLIC drom CLI11::CLI11)
   set(commit ${PROJECT_BINARY_DIR}/include/generated/commit.hpp)
   add_custom_target(drom_commit BYPRODUCTS ${commit} COMMENT "Reading the commit" COMMAND ${CMAKE_COMMAND}
@@ -92,9 +92,9 @@ function(drom_program)
     list(APPEND programs drom-core)
   endif()
   foreach(program ${programs})
-    add_executable(${program} ${PROJECT_SOURCE_DIR}/src/app/main.cpp)
+    add_executable(${program} ${PROJECT_SOURCE_DIR}/src/app/cli/main.cpp)
     if(NOT DROM_SANITIZE)  # a sanitizer must see every free
-      target_sources(${program} PRIVATE ${PROJECT_SOURCE_DIR}/src/app/main_allocator.cpp)
+      target_sources(${program} PRIVATE ${PROJECT_SOURCE_DIR}/src/app/cli/main_allocator.cpp)
     endif()
     set(runtime ${archives})
     if(program STREQUAL "${shared}")

@@ -27,6 +27,7 @@ LONG_FILES = {  # why it is better in one piece
     "src/outbox/relay/claim_db_test.cpp": "the relay's cases, each on all databases by one fixture",
 }
 # Tests and their helpers beside the sources.
+PROGRAMS = ("src/app/", "src/testing/", "src/prove/", "src/doctor/")
 TEST_ENDINGS = ("_test.cpp", "_test.py", "_fixture.hpp", "_test_support.hpp", "_conformance.hpp")
 
 # rule: (pattern over blanked code, where it is allowed, message)
@@ -45,10 +46,10 @@ BANNED = {
                     ("src/rt/", "bench/", "tests/", *TEST_ENDINGS),
                     "reads the environment: take it from EvalEnv"),
     "thread": (r"\bstd::(?:jthread|thread|async)\b|\bpthread_create\b",
-               ("src/rt/", "src/app/", "bench/", "tests/", *TEST_ENDINGS),
+               ("src/rt/", *PROGRAMS, "bench/", "tests/", *TEST_ENDINGS),
                "starts a thread: use a shard or a Lane of src/rt"),
     "output": (r"\bstd::(?:cout|cerr|clog)\b|(?<![\w.>:])(?:std::|::)?(?:printf|puts)\s*\(",
-               ("src/app/", "bench/", "tests/", *TEST_ENDINGS),
+               (*PROGRAMS, "bench/", "tests/", *TEST_ENDINGS),
                "writes to the terminal: use drom::Log, or return the text to src/app"),
     "namespace-std": (r"\busing\s+namespace\s+std\b(?!::)", (), "`using namespace std`: name what you use"),
     "macro": (r"^[ \t]*#[ \t]*define\b", ("include/drom/base/assert.hpp",),

@@ -25,7 +25,8 @@ FORWARDED = {"ForwardingProducer": ("AsyncProcessor", "Producer"), "ForwardingCo
 CONTRACTS = ("include/drom/spi/processor.hpp", "include/drom/spi/endpoint.hpp")
 
 # The layers whose errors are our own. Drivers and connectors also read the texts of servers.
-OWN_ERRORS = {"config", "spi", "observe", "resilience", "eip", "eip/steps", "engine", "dsl", "admin", "app"}
+OWN_ERRORS = {"config", "spi", "observe", "resilience", "eip", "eip/steps", "engine", "dsl", "admin", "app", "testing", "prove",
+              "doctor", "app/cli"}
 WORDING = re.compile(r'\b(?:what|hint|message\(\))(?:\.(?:r?find|starts_with|ends_with|contains)\(|\s*[=!]=\s*")')
 
 

@@ -12,20 +12,24 @@ MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe",
           "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay", "durable", "saga",
           "eip", "eip/steps", "engine", "dsl"]
 PLUGINS = ["formats", "languages", "connectors", "rest"]
-LAYERS = [*MIDDLE, *PLUGINS, "otel", "history", "admin", "app"]
+LAYERS = [*MIDDLE, *PLUGINS, "otel", "history", "admin", "app", "testing", "prove", "doctor", "app/cli"]
 HIGHEST_LIBRARY = "saga"
 PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
 # A library can use the name of the connector that is built on it.
 OWN_NAMES = {"net": {"http", "amqp"}, "sql": {"sql"}, "outbox": {"outbox"}, "saga": {"saga"},
              "durable": {"dead-letters"},
+             "otel": {"http"}, "app": {"file"}, "testing": {"http", "log", "mock", "stub"},
+             "app/cli": {"file", "http", "outbox", "seda"},  # URLs, and the stores that its commands are for
              "prove": {"log", "mock", "outbox", "saga", "seda", "sql"}}  # none is an outside system
 # Also words of the middle: keys of the schema, placeholders, options of polling sources.
 COMMON_WORDS = {"bean", "language", "scheduler"}
 NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language",
                 "src/eip/steps/transform_data_type.cpp": "Camel's data type http:application-cloudevents"}
-# These layers ask a step's traits or the route graph, and never compare or write its name.
-WITHOUT_STEP_NAMES = {"engine", "spi"}
-STEP_NAMING_FILES = {"src/engine/catalog/catalog_names.cpp": "data: Camel's names, and what to use for each"}
+# These layers are about steps: they hold them, write them, or plan those of a saga. The others ask a step's traits or the route graph.
+WITH_STEP_NAMES = {"eip", "eip/steps", "dsl", "saga", *PLUGINS}
+STEP_NAMING_FILES = {"src/engine/catalog/catalog_names.cpp": "data: Camel's names, and what to use for each",
+                     "src/prove/remedy.cpp": "it writes the steps of a cure",
+                     "src/expr/functions_change.cpp": "functions of the simple language"}
 
 
 def layer_of(path: str) -> str | None:
@@ -66,22 +70,23 @@ def step_names(files: Mapping[str, str]) -> set[str]:
 
 
 def check_step_names(path: str, text: str, steps: set[str]) -> Iterator[tuple[int, str, str]]:
-    """Literals in the engine that are the name of a step."""
+    """Literals that are the name of a step. Outside the engine, a plain word such as "filter" counts only beside a `.name`."""
     layer = layer_of(path)
-    if layer not in WITHOUT_STEP_NAMES or path in STEP_NAMING_FILES:
+    if layer is None or layer in WITH_STEP_NAMES or path in STEP_NAMING_FILES:
         return
     for literal in LITERAL.finditer(text):
-        if literal[0].startswith('"') and literal[0][1:-1] in steps:
+        compared = re.search(r"(?:\.|->)name [=!]= $", text[max(literal.start() - 12, 0):literal.start()])
+        if literal[0].startswith('"') and literal[0][1:-1] in steps and (layer in ("engine", "spi") or compared or not literal[0].islower()):
             yield (line_of(text, literal.start()), "plugin-name",
                    f"{layer} names a step ({literal[0]}): ask StepTraits or the route graph")
 
 
 def check_plugin_names(path: str, text: str, connectors: set[str]) -> Iterator[tuple[int, str, str]]:
     """Literals in the middle that begin as a connector's URIs or headers do. Examples of specs are exempt."""
-    layer = "prove" if path.startswith("src/app/prove/") else layer_of(path)
-    if layer is None or layer not in (*MIDDLE, "prove") or path in NAMING_FILES:
+    layer = layer_of(path)
+    if layer is None or layer in PLUGINS or path in NAMING_FILES:
         return
-    names = "|".join(sorted(connectors - COMMON_WORDS - OWN_NAMES.get(layer.partition("/")[0], set())))
+    names = "|".join(sorted(connectors - COMMON_WORDS - OWN_NAMES.get(layer, OWN_NAMES.get(layer.partition("/")[0], set()))))
     if not names:
         return
     named = re.compile(rf'"(?:(?:{names})[.:]|Camel(?:{names.title().replace("-", "")})(?![a-z]))')

@@ -29,7 +29,13 @@ void write_component(std::ostream& out, const ComponentInfo& info) {
   out << "}, " << info.calls_route << ", " << info.stands_in << ", InProcess{"
       << static_cast<int>(info.in_process) << "}, {";
   write_texts(out, info.message_id_headers);
-  out << "}, " << info.limits_size << ", " << info.stubbed_by_star << "});\n";
+  out << "}, " << info.limits_size << ", " << info.stubbed_by_star << ",\n      {"
+      << std::quoted(info.cure.id_option) << ", " << std::quoted(info.cure.message_id) << ", {";
+  write_texts(out, info.cure.risky_options);
+  out << "}}, {" << std::quoted(info.attempts.name) << ", " << info.attempts.first << ", "
+      << info.attempts.only_if_kept << "}, " << info.local << ", " << info.queues << ", "
+      << info.sends_list_items << "});\n";
+  if (info.leaves_body) out << "#error " << info.scheme << ": a proxy cannot have leaves_body\n";
 }
 
 void write_bean(std::ostream& out, const BeanInfo& info) {

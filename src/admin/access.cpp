@@ -10,7 +10,7 @@
 #include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "rt/process_stats.hpp"
-#include "spi/observer.hpp"
+#include "spi/trace/observer.hpp"
 
 namespace drom::admin {
 namespace {

@@ -15,7 +15,7 @@
 #include "observe/service_name.hpp"
 #include "resilience/breaker_board.hpp"
 #include "rt/process_stats.hpp"
-#include "spi/route_control.hpp"
+#include "spi/operate/route_control.hpp"
 
 namespace drom::admin {
 namespace {

@@ -7,7 +7,7 @@
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
-#include "spi/shown_message.hpp"
+#include "spi/operate/shown_message.hpp"
 
 namespace drom::admin {
 namespace {

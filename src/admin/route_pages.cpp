@@ -4,7 +4,7 @@
 
 #include "base/utf8.hpp"
 #include "observe/all_shards.hpp"
-#include "spi/route_control.hpp"
+#include "spi/operate/route_control.hpp"
 #include "spi/route_graph.hpp"
 
 namespace drom::admin {

@@ -21,7 +21,7 @@ class TimelineReader {
                  history::Search search)
       : stores_(std::move(stores)), databases_(std::move(databases)), search_(std::move(search)) {}
 
-  async<Timeline> read(bool history_on, WallTime now) {
+  async<Timeline> read(const Registry& registry, bool history_on, WallTime now) {
     if (search_.text.empty()) {
       out_.summary = "Nothing was asked for";
       co_return std::move(out_);
@@ -47,7 +47,7 @@ class TimelineReader {
     out_.moments = std::move(shown.moments);
     out_.capped = out_.capped || shown.capped || !complete_;
     sort_by_urgency(items_);
-    out_.summary = summary_of(items_, story.moments, complete_, now);
+    out_.summary = summary_of(items_, story.moments, registry, complete_, now);
     if (complete_ && !stopped_.empty() && items_.empty() && story.moments.empty())
       out_.summary = "It is not open, and older finished items were not searched";
     co_await add_details();
@@ -306,9 +306,10 @@ class TimelineReader {
 }  // namespace
 
 async<Timeline> read_timeline(work::WorkBoard::Stores stores, std::vector<sql::Database*> databases,
-                              history::Search search, bool history_on, WallTime now) {
+                              history::Search search, const Registry& registry, bool history_on,
+                              WallTime now) {
   TimelineReader reader(std::move(stores), std::move(databases), std::move(search));
-  co_return co_await reader.read(history_on, now);
+  co_return co_await reader.read(registry, history_on, now);
 }
 
 }  // namespace drom::admin

@@ -1,6 +1,7 @@
 // Answers "what happened to this message?" from the stores and the history. Home thread only.
 #pragma once
 
+#include "drom/spi/registry.hpp"
 #include "history/history.hpp"
 #include "spi/stored_work.hpp"
 
@@ -16,6 +17,7 @@ struct Timeline {
 
 // `search.text` is a key, an event id or a trace id. A store or database that fails becomes a note.
 async<Timeline> read_timeline(work::WorkBoard::Stores stores, std::vector<sql::Database*> databases,
-                              history::Search search, bool history_on, WallTime now);
+                              history::Search search, const Registry& registry, bool history_on,
+                              WallTime now);
 
 }  // namespace drom::admin

@@ -80,9 +80,9 @@ std::string subject_of(const Moment& moment) {
 // A moment at which it went into a group, a queue or an outbox and was not seen to come out; else
 // null. The stores can know it there under another key, or it is in memory.
 const Moment* open_handover(const std::vector<StoredItem>& items,
-                            const std::vector<Moment>& moments) {
-  const bool outbox_knows = std::ranges::any_of(
-      items, [](const StoredItem& one) { return one.store->info().kind == "outbox"; });
+                            const std::vector<Moment>& moments, const Registry& registry) {
+  std::set<std::string> asked;  // kinds of store that know the message
+  for (const StoredItem& one : items) asked.insert(one.store->info().kind);
   std::set<std::string> exits;  // of the later moments
   for (auto one = moments.rbegin(); one != moments.rend(); ++one) {
     const std::string subject = subject_of(*one);
@@ -90,16 +90,18 @@ const Moment* open_handover(const std::vector<StoredItem>& items,
     if (one->level == SpanLevel::route) exits.insert(subject);
     if (subject == "group") exits.insert(step);
     if (is_failure(*one)) continue;
-    const bool keeps =
-        subject.starts_with("seda:") || (subject.starts_with("outbox:") && !outbox_knows);
-    if (subject == "aggregate" && !exits.contains(step)) return &*one;
+    const ComponentInfo* const target = registry.component_of(subject);
+    const bool keeps = target && target->queues && !asked.contains(target->scheme);
+    const StepInfo* const kind = registry.step(subject);
+    if (kind && kind->traits.role == StepRole::groups && !exits.contains(step)) return &*one;
     if (one->level == SpanLevel::send && keeps && !exits.contains(subject)) return &*one;
   }
   return nullptr;
 }
 
 // No store has unfinished work.
-std::string ended_text(const std::vector<StoredItem>& items, const std::vector<Moment>& moments) {
+std::string ended_text(const std::vector<StoredItem>& items, const std::vector<Moment>& moments,
+                       const Registry& registry) {
   for (const auto& [store, item] : items)
     if (std::ranges::count(kGoodEnds, item.state) == 0)
       return with_cause("Ended as " + item.state + " in " + title_of(store->info()), item.error);
@@ -112,7 +114,7 @@ std::string ended_text(const std::vector<StoredItem>& items, const std::vector<M
   const Moment& last = *std::ranges::max_element(moments, {}, [](const Moment& one) {
     return std::pair(end_of(one), one.level == SpanLevel::route);
   });
-  if (const Moment* const handover = failure ? nullptr : open_handover(items, moments))
+  if (const Moment* const handover = failure ? nullptr : open_handover(items, moments, registry))
     return "Last seen in route " + handover->route + ", where it went into " +
            (handover->level == SpanLevel::send ? handover->what : "a group");
   if (failure && is_failure(last) && std::ranges::any_of(items, is_stored))
@@ -141,14 +143,14 @@ void sort_by_urgency(std::vector<StoredItem>& items) {
 }
 
 std::string summary_of(const std::vector<StoredItem>& items, const std::vector<Moment>& moments,
-                       bool complete, WallTime now) {
+                       const Registry& registry, bool complete, WallTime now) {
   const auto unfinished = std::ranges::count_if(items, is_unfinished);
   if (unfinished == 1) return unfinished_text(items.front(), now);
   if (unfinished > 1)
     return unfinished_text(items.front(), now) + "; " + std::to_string(unfinished - 1) +
            (unfinished == 2 ? " more item is open" : " more items are open");
   if (!complete) return "Unclear, because not all stored work could be searched";
-  return ended_text(items, moments);
+  return ended_text(items, moments, registry);
 }
 
 }  // namespace drom::admin

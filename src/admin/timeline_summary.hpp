@@ -1,6 +1,7 @@
 // The sentence that says where a message is now. Pure functions; any thread.
 #pragma once
 
+#include "drom/spi/registry.hpp"
 #include "history/moment.hpp"
 
 namespace drom::admin {
@@ -18,6 +19,7 @@ std::string title_of(const work::Info& info);
 void sort_by_urgency(std::vector<StoredItem>& items);
 // `items` are sorted by urgency. Without `complete`, a store can have more.
 std::string summary_of(const std::vector<StoredItem>& items,
-                       const std::vector<history::Moment>& moments, bool complete, WallTime now);
+                       const std::vector<history::Moment>& moments, const Registry& registry,
+                       bool complete, WallTime now);
 
 }  // namespace drom::admin

@@ -1,5 +1,6 @@
 #include "admin/timeline.hpp"
 
+#include "drom/app.hpp"
 #include "history/tables.hpp"
 #include "support/sql_fixture.hpp"
 
@@ -54,7 +55,7 @@ class TimelineTest : public testing::SqlFixture {
   static constexpr std::string_view kTrace = "0123456789abcdef";
   static constexpr const char* kTraceId = "30313233343536373839616263646566";
 
-  TimelineTest() : SqlFixture(sql::Dialect::sqlite) {}
+  TimelineTest() : SqlFixture(sql::Dialect::sqlite) { register_builtin(registry); }
 
   // Each begins after the one before has ended.
   void record(std::vector<history::Entry> entries) {
@@ -73,7 +74,7 @@ class TimelineTest : public testing::SqlFixture {
   }
   std::string summary(history::Search search) {
     last = harness.run(read_timeline({saga, outbox, mail}, {database.get(), database.get()},
-                                     std::move(search), false, now));
+                                     std::move(search), registry, false, now));
     return last.summary;
   }
   bool noted(std::string_view words) const {
@@ -94,6 +95,7 @@ class TimelineTest : public testing::SqlFixture {
   WallTime now{std::chrono::hours(1)};
   history::Part part{.id = 1};
   uint64_t spans = 0;
+  Registry registry;
   Timeline last;
 };
 

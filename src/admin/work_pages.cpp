@@ -227,8 +227,8 @@ async<Result<Value>> WorkPages::timeline(Arguments given) const {
   history::Search search{given.text(given.has("q") ? "q" : "search"), given.time("from"),
                          given.time("to"), given.flag("failures")};
   const auto read = [&] {
-    return read_timeline(all, databases_of(engine_), search, history::is_on(engine_),
-                         engine_.clock().wall());
+    return read_timeline(all, databases_of(engine_), search, engine_.registry(),
+                         history::is_on(engine_), engine_.clock().wall());
   };
   Timeline line = co_await read();
   std::set<std::string> keys;

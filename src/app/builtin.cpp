@@ -19,7 +19,6 @@ namespace {
 
 void register_for_one_thread(Registry& registry) {
   register_steps(registry);
-  allow_copies_of_steps(registry);
   register_plugins(registry);
   register_resilience(registry);
   registry.add_expander({"rest", expand_rests});

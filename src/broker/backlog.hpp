@@ -23,6 +23,7 @@ class Backlog {
   void bring_forward(uint64_t number) {
     if (const auto at = waiting_.find(number); at != waiting_.end()) at->second.due = {};
   }
+  size_t size() const { return waiting_.size(); }
   // The entries that the last take() has passed over: they are not due, or their key is busy.
   size_t passed_over() const { return passed_over_; }
 

@@ -2,9 +2,11 @@
 #include <gtest/gtest.h>
 
 #include <deque>
+#include <set>
 
 #include "broker/publisher.hpp"
 #include "broker/source.hpp"
+#include "spi/capabilities.hpp"
 #include "support/harness.hpp"
 
 namespace drom::broker {
@@ -34,6 +36,9 @@ struct FakeQueue {
   Texts acknowledged{}, dead{}, released{}, renewed{};
   std::optional<Error> fetch_error{}, dead_letter_error{};
   bool ignores_interrupt = false;
+  std::set<std::string> refused{}, expired{};  // by id; a refusal happens once
+  bool takes_back = false;                     // a message whose failure counts
+  Texts returned{};
 };
 
 Texts handles_of(const Deliveries& deliveries) {
@@ -60,8 +65,19 @@ class FakeSubscription final : public Subscription {
     exchange.message.body = delivery->id;
   }
   async<Result<void>> acknowledge(const Deliveries& done) override {
-    for (const std::string& handle : handles_of(done)) queue_.acknowledged.push_back(handle);
+    Deliveries taken;
+    for (const DeliveryPtr& one : done) {
+      if (queue_.refused.erase(one->id) > 0) one->refusal = Error(ErrorKind::data, "no commit");
+      if (!one->refusal) taken.push_back(one);
+    }
+    for (const std::string& handle : handles_of(taken)) queue_.acknowledged.push_back(handle);
     co_return Result<void>();
+  }
+  bool admit(Delivery& delivery) override { return !queue_.expired.contains(delivery.id); }
+  bool settles(Delivery& delivery, const Error& /*error*/, const Verdict& verdict) override {
+    if (!queue_.takes_back || !verdict.counts) return false;
+    queue_.returned.push_back(delivery.id);
+    return true;
   }
   async<> dead_letter(std::vector<DeadLetter>& letters) override {
     for (DeadLetter& letter : letters) {
@@ -101,6 +117,7 @@ class BrokerSource : public ::testing::Test {
     parts.options.prefetch = 10;
     parts.options.deliveries_max = 3;
     parts.features = {.repeats_held = true, .releases_after_error = true};
+    parts.state->rules = rules;
     parts.subscribe = [this] { return std::make_unique<FakeSubscription>(queue); };
     consumer = make_source(std::move(parts), harness);
     ASSERT_TRUE(harness.run(consumer->open()));
@@ -128,7 +145,83 @@ class BrokerSource : public ::testing::Test {
   testing::Harness harness;
   FakeQueue queue{harness.clock().make_alarm()};
   std::unique_ptr<Consumer> consumer;
+  std::optional<RetryRules> rules;
 };
+
+constexpr RetryRules kQuickRules{.attempts_max = 3,
+                                 .backoff = {milliseconds(1), 2, milliseconds(20), 0},
+                                 .repeats_permanent = true,
+                                 .suspects_thrown_kinds = true};
+
+TEST_F(BrokerSource, AMessageRunsAgainIfItsAcknowledgementIsRefused) {
+  rules = kQuickRules;
+  queue.refused = {"a"};
+  queue.put("a", "k");
+  open();
+  EXPECT_EQ(settle(poll()), Texts{"a"});
+  queue.put("b", "k");
+  EXPECT_EQ(queue.acknowledged, Texts());
+  EXPECT_EQ(settle(poll()), Texts{"a"});
+  EXPECT_EQ(settle(poll()), Texts{"b"});
+  EXPECT_EQ(queue.acknowledged, (Texts{"a#1", "b#1"}));
+}
+
+TEST_F(BrokerSource, AMessageThatIsNotAdmittedFreesItsKey) {
+  queue.expired = {"a"};
+  queue.put("a", "k");
+  queue.put("b", "k");
+  open();
+  EXPECT_EQ(settle(poll()), Texts{"b"});
+  close();
+  EXPECT_EQ(queue.released, Texts());
+}
+
+TEST_F(BrokerSource, ATargetThatIsDownGetsOneProbeForEachPause) {
+  rules = kQuickRules;
+  for (int i = 0; i < 10; ++i) queue.put(std::to_string(i));
+  open();
+  const SteadyTime end = harness.clock().steady() + seconds(2);
+  size_t calls = 0;
+  while (harness.clock().steady() < end) calls += settle(poll(10), ErrorKind::not_connected).size();
+  EXPECT_GT(calls, 90U);
+  EXPECT_LT(calls, 130U);
+  EXPECT_EQ(queue.dead, Texts());
+}
+
+TEST_F(BrokerSource, BadMessagesThatLookLikeAnOutageDoNotStarveAGoodOne) {
+  rules = kQuickRules;
+  for (const char* const id : {"1", "2", "3", "4", "5", "good"}) queue.put(id);
+  open();
+  size_t calls = 0;
+  while (calls < 100 && settle(poll(), ErrorKind::transient) != Texts{"good"}) ++calls;
+  EXPECT_LE(calls, 10U);
+}
+
+TEST_F(BrokerSource, ProbesThatAnAggregatorHoldsDoNotBlockTheRestOfTheirKey) {
+  for (const char* const id : {"1", "2", "3"}) queue.put(id, "k");
+  open();
+  settle(poll(), ErrorKind::not_connected);
+  for (const char* const id : {"1", "2", "3"}) {
+    const Batch batch = poll(3);
+    ASSERT_EQ(batch.size(), 1U);
+    EXPECT_EQ(batch[0].message.body, id);
+    interface_of<HoldAware>(*consumer)->held(batch[0]);
+  }
+}
+
+// The failure of a second message suggests an outage, which costs no attempt.
+TEST_F(BrokerSource, AReturnedMessageIsRecognisedAndAnEqualOneIsNot) {
+  rules = kQuickRules;
+  queue.takes_back = true;
+  open();
+  for (const bool redelivered : {false, true, false}) {
+    queue.put("a");
+    queue.ready.back()->fingerprint = 7;
+    queue.ready.back()->redelivered = redelivered;
+    settle(poll(), ErrorKind::transient);
+  }
+  EXPECT_EQ(queue.returned, (Texts{"a", "a"}));
+}
 
 TEST_F(BrokerSource, KeepsAndRenewsAKeyThroughAnOutageOfAnyLength) {
   queue.put("1", "a");

@@ -8,7 +8,6 @@
 #include "drom/spi/build_context.hpp"
 #include "rt/gate.hpp"
 #include "rt/task_failures.hpp"
-#include "spi/asking.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -116,7 +115,7 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
   std::optional<Error> failure_;
 };
 
-class BrokerProducer final : public Producer, public KeptForm, public Asking {
+class BrokerProducer final : public Producer, public KeptForm, public HasSendTraits {
  public:
   BrokerProducer(TargetParts parts, const Shard& shard)
       : queue_(std::make_shared<SendQueue>(std::move(parts), shard)) {}
@@ -124,7 +123,9 @@ class BrokerProducer final : public Producer, public KeptForm, public Asking {
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return queue_->parts().waits_for_commit; }
-  Asks asks() const override { return queue_->parts().asks ? Asks::yes : Asks::no; }
+  SendTraits send_traits() const override {
+    return {queue_->parts().asks ? SendTraits::Asks::yes : SendTraits::Asks::no};
+  }
   void prepare_to_keep(Message& message) const override {
     if (queue_->parts().sends_items && (message.body.is_list() || message.body.is_object()))
       preserve_body(message);

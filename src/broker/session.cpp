@@ -4,7 +4,6 @@
 #include <boost/asio/io_context.hpp>
 
 #include "base/answer.hpp"
-#include "machines/retry_backlog.hpp"
 #include "rt/outside.hpp"
 #include "rt/task_failures.hpp"
 #include "spi/source_group.hpp"
@@ -15,12 +14,17 @@ namespace {
 constexpr milliseconds kRetryDelayMax{30'000};
 constexpr milliseconds kCloseTimeout{5'000};
 constexpr milliseconds kLastFetchTimeout{2'500};
+// Other consumers take returned messages too. Forgetting one can only spare it an attempt.
+constexpr size_t kReturnedMax = 4096;
 
 bool is_suspect(const Delivery& delivery) {
   return judge_crashes(delivery.crashes) != AfterCrashes::run;
 }
 
+}  // namespace
+
 RetryRules rules_of(const SourceParts& parts) {
+  if (parts.state->rules) return *parts.state->rules;
   const SourceOptions& options = parts.options;
   return {.attempts_max = parts.state->deliveries_max.value_or(options.deliveries_max),
           .backoff = {options.retry_delay, 2, std::max(options.retry_delay, kRetryDelayMax), 0},
@@ -28,14 +32,13 @@ RetryRules rules_of(const SourceParts& parts) {
           .suspects_thrown_kinds = true};
 }
 
-}  // namespace
-
 Session::Session(std::shared_ptr<Source> source) : source_(std::move(source)) {}
 
 async<Result<void>> Session::open() {
   const std::shared_ptr<Session> self = shared_from_this();
   subscription_ = parts_.subscribe();
   subscription_->unsettled = [this] { return deliveries(); };
+  subscription_->demand = [this] { return demand(); };
   Result<void> opened = co_await subscription_->open();
   source_->failed |= !opened;
   if (!opened) co_return opened;
@@ -51,6 +54,7 @@ async<Result<Batch>> Session::poll(size_t max) {
     source_->failed |= failure_.has_value();
     if (failure_) co_return *failure_;
     const bool recovered = has_read_ && std::exchange(source_->failed, false);
+    pace(max);
     const Backlog::Taken taken = suspect_ ? admit_suspect() : take(max);
     if (recovered || !taken.numbers.empty()) co_return deliver(taken.numbers);
     co_await changed_->wait(until(taken.next_due));
@@ -58,10 +62,10 @@ async<Result<Batch>> Session::poll(size_t max) {
   co_return Batch();
 }
 
-void Session::settle(const std::vector<Receipt>& receipts) {
-  for (const Receipt& receipt : receipts) {
+void Session::settle(std::vector<Receipt>& receipts) {
+  for (Receipt& receipt : receipts) {
     const uint64_t number = receipt.exchange.delivery;
-    Item* const item = leave_route(number);
+    Item* const item = leave_route(number, &receipt);
     if (!item) continue;
     if (receipt.outcome == Outcome::done) {
       source_->target.sent(clock_.steady());
@@ -74,20 +78,31 @@ void Session::settle(const std::vector<Receipt>& receipts) {
     else
       backlog_.add(number, item->delivery->key);
   }
+  pace(asked_);
   work_->ring();
   changed_->ring();
 }
 
 void Session::held(uint64_t number) {
-  if (Item* const item = leave_route(number)) {
+  if (Item* const item = leave_route(number, nullptr)) {
     bytes_ -= std::exchange(item->bytes, 0);
     acquit(item->delivery);
   }
+  pace(asked_);
   room_->ring();
   changed_->ring();
 }
 
-bool Session::delivers() const { return !failure_ && !source_->target.paused(clock_.steady()); }
+bool Session::wants(uint64_t number) const {
+  Delivery* const delivery = find(number);
+  const bool can = !failure_ && !source_->target.paused(clock_.steady());
+  return delivery && subscription_->wants(*delivery, can);
+}
+
+Delivery* Session::find(uint64_t number) const {
+  const auto at = items_.find(number);
+  return at == items_.end() ? nullptr : at->second.delivery.get();
+}
 
 void Session::stop() {
   stopped_ = true;
@@ -101,6 +116,7 @@ async<> Session::close() {
   closing_ = true;
   work_->ring();
   if (writing_) co_await written_->wait(kCloseTimeout + state_.interrupt_time);
+  if (subscription_ && !abandoned_) co_await subscription_->disconnect();
   abandon();
 }
 
@@ -128,6 +144,24 @@ Deliveries Session::deliveries() const {
   return out;
 }
 
+Demand Session::demand() const {
+  const size_t allowed = source_->target.allowed(running_, clock_.steady());
+  const size_t passed = waiting_.size() > 0 ? std::max(waiting_.size(), backlog_.passed_over()) : 0;
+  return {.asked = std::min(asked_, allowed),
+          .open = allowed > 0,
+          .probing = source_->target.room(0) != SIZE_MAX,
+          .unsettled = items_.size(),
+          .bytes = bytes_,
+          .fresh = fresh_,
+          .repeats = backlog_.size() - std::min(backlog_.size(), fresh_),
+          .beside_prefetch = std::min(passed, kFetchedPastMax)};
+}
+
+void Session::pace(size_t asked) {
+  asked_ = asked;
+  if (parts_.features.own_flow && reading_ && !stopped_) subscription_->pace();
+}
+
 void Session::fail(Error error) {
   if (failure_ || (stopped_ && error.kind == ErrorKind::cancelled)) return;
   error.kind = ErrorKind::not_connected;
@@ -147,6 +181,8 @@ Backlog::Taken Session::take(size_t max) {
       allowed == SIZE_MAX ? backlog_.take(max, now) : backlog_.take_probes(max, now);
   taken.next_due = std::min(taken.next_due, waiting_.next_call());
   if (waiting_.size() > 0) room_->ring();
+  if (std::erase_if(taken.numbers, [this](uint64_t one) { return !admit(one); }) > 0)
+    taken.next_due = now;
   if (taken.numbers.empty()) return taken;
   target.went(taken.numbers.size());
   const Delivery& first = *items_.at(taken.numbers.front()).delivery;
@@ -182,6 +218,24 @@ void Session::acquit(const DeliveryPtr& delivery) {
   work_->ring();
 }
 
+bool Session::admit(uint64_t number) {
+  Item& item = items_.at(number);
+  if (std::exchange(item.fresh, false)) --fresh_;
+  waiting_.remove(number);
+  if (subscription_->admit(*item.delivery)) return true;
+  backlog_.leave(item.delivery->key);
+  hand_back(number);
+  return false;
+}
+
+// The connector has settled the message, which can come again.
+void Session::hand_back(uint64_t number) {
+  const Item& item = items_.at(number);
+  if (source_->returned.size() >= kReturnedMax) source_->returned.clear();
+  if (item.identity != 0) source_->returned.emplace(item.delivery->fingerprint, item.identity);
+  forget(number);
+}
+
 Batch Session::deliver(const std::vector<uint64_t>& numbers) {
   Batch batch;
   batch.reserve(numbers.size());
@@ -189,7 +243,6 @@ Batch Session::deliver(const std::vector<uint64_t>& numbers) {
   for (const uint64_t number : numbers) {
     Item& item = items_.at(number);
     item.running = true;
-    waiting_.remove(number);
     Exchange& exchange = batch.emplace_back();
     exchange.delivery = number;
     exchange.key = item.delivery->key;
@@ -198,13 +251,15 @@ Batch Session::deliver(const std::vector<uint64_t>& numbers) {
     if (!parts_.count_header.empty())
       exchange.message.headers.append(parts_.count_header, item.delivery->deliveries);
   }
+  pace(0);
   return batch;
 }
 
 // Null for a message of an earlier session.
-Session::Item* Session::leave_route(uint64_t number) {
+Session::Item* Session::leave_route(uint64_t number, Receipt* receipt) {
   const auto at = items_.find(number);
   if (at == items_.end()) return nullptr;
+  subscription_->left(*at->second.delivery, receipt);
   if (!std::exchange(at->second.running, false)) return &at->second;
   backlog_.leave(at->second.delivery->key);
   --running_;
@@ -217,13 +272,26 @@ Session::Item* Session::leave_route(uint64_t number) {
 
 void Session::failed(uint64_t number, Item& item, const Error& error) {
   const SteadyTime now = clock_.steady();
-  // Messages with equal content are different messages.
-  const MessageState message{static_cast<int64_t>(number), item.attempts};
+  Delivery& delivery = *item.delivery;
+  if (item.identity == 0) {
+    // Messages with equal content are different messages, unless one has come back.
+    auto& returned = source_->returned;
+    const auto known = delivery.redelivered ? returned.find(delivery.fingerprint) : returned.end();
+    item.identity =
+        known == returned.end() ? static_cast<int64_t>(number) : returned.extract(known).mapped();
+  }
+  const MessageState message{item.identity, delivery.earlier_attempts + item.attempts};
   Verdict verdict =
       judge(error, message, rules_of(parts_), source_->target, now, source_->shard.rng.next());
+  if (error.kind != ErrorKind::cancelled) ++delivery.failures;
+  if (subscription_->settles(delivery, error, verdict)) {
+    state_.dead += verdict.give_up ? 1 : 0;
+    return verdict.give_up ? forget(number) : hand_back(number);
+  }
   if (verdict.give_up && !state_.dead_letters.empty())
     return give_up(number, {item.delivery, error}, state_.dead_letters);
-  if (verdict.give_up && !std::exchange(source_->warned, true))
+  if (verdict.give_up && !parts_.dead_letter_option.empty() &&
+      !std::exchange(source_->warned, true))
     warn("a failing message is repeated without end; set " + parts_.dead_letter_option +
          ", or give the route a dead letter channel");
   if (verdict.counts) {
@@ -232,6 +300,8 @@ void Session::failed(uint64_t number, Item& item, const Error& error) {
   }
   if (verdict.awaits) {
     verdict.delay = waiting_.delay(*verdict.awaits, now);
+    // Such a broker limits the time for which a message can be held.
+    if (state_.rules) verdict.delay = std::min(verdict.delay, kTargetPause.maximum);
     waiting_.add(verdict.awaits, number, number, now);
   }
   backlog_.add(number, item.delivery->key, now + verdict.delay);
@@ -266,6 +336,7 @@ void Session::receive(const DeliveryPtr& delivery) {
   if (std::optional<Error> why = judge_arrival(*delivery))
     return give_up(number, {delivery, std::move(*why), true}, crash_place());
   if (is_suspect(*delivery)) ++suspects_;
+  ++fresh_;
   backlog_.add(number, delivery->key);
 }
 
@@ -279,7 +350,7 @@ std::optional<Error> Session::judge_arrival(Delivery& delivery) {
     if (judge_crashes(delivery.crashes) != AfterCrashes::set_aside) return std::nullopt;
     return Error(ErrorKind::bug, crash_reason(delivery.crashes));
   }
-  if (source_->restarts_were_clean) return std::nullopt;
+  if (state_.restarts_were_clean) return std::nullopt;
   // The count also rises for messages that only wait behind the culprit. Those before it run alone
   // and are acknowledged, so the culprit is the first suspect of a process.
   const int64_t earlier = delivery.deliveries - 1;
@@ -309,11 +380,12 @@ async<> Session::read() {
     const size_t limit =
         prefetch +
         (waiting_.size() > 0 ? std::min(backlog_.passed_over() + running_, kFetchedPastMax) : 0);
-    if (items_.size() >= limit || bytes_ >= kBufferBytesMax) {
+    const bool pulls = !parts_.features.own_flow;
+    if (pulls && (items_.size() >= limit || bytes_ >= kBufferBytesMax)) {
       co_await room_->wait(milliseconds::max());
       continue;
     }
-    const size_t wanted = std::min(count, limit - items_.size());
+    const size_t wanted = pulls ? std::min(count, limit - items_.size()) : SIZE_MAX;
     const Result<Deliveries> fetched = co_await subscription_->fetch(wanted);
     if (!fetched) {
       fail(fetched.error());
@@ -380,7 +452,17 @@ async<> Session::acknowledge() {
     warn("acknowledging has failed, so messages can come again: " + done.error().message());
     co_return fail(done.error());
   }
-  for (const uint64_t number : numbers) forget(number);
+  for (size_t i = 0; i < numbers.size(); ++i) {
+    const std::optional<Error> refusal = std::exchange(finished[i]->refusal, std::nullopt);
+    if (!refusal)
+      forget(numbers[i]);
+    else if (refusal->kind == ErrorKind::cancelled)
+      backlog_.add(numbers[i], finished[i]->key);
+    else
+      failed(numbers[i], items_.at(numbers[i]), *refusal);
+    if (refusal) changed_->ring();
+  }
+  pace(asked_);
 }
 
 async<> Session::store_crashes() {

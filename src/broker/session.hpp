@@ -22,10 +22,13 @@ struct Source {
   uint64_t last_number = 0;
   std::optional<int64_t> ran_alone{};  // the last suspect that this process has begun
   bool had_suspect = false;
-  bool restarts_were_clean = false;
   bool warned = false;
   bool failed = false;  // the engine knows of a failure, and of no read since
+  // The identities of messages that went back to the broker, by their fingerprint.
+  std::multimap<int64_t, int64_t> returned{};
 };
+
+RetryRules rules_of(const SourceParts& parts);
 
 class Session : public std::enable_shared_from_this<Session> {
  public:
@@ -33,11 +36,12 @@ class Session : public std::enable_shared_from_this<Session> {
 
   async<Result<void>> open();
   async<Result<Batch>> poll(size_t max);
-  void settle(const std::vector<Receipt>& receipts);
+  void settle(std::vector<Receipt>& receipts);
   // A message in a group does not count as buffered: the group can need more to complete.
   void held(uint64_t number);
   // Messages that were polled before the target failed wait for the end of its pause.
-  bool delivers() const;
+  bool wants(uint64_t number) const;
+  Delivery* find(uint64_t number) const;  // null: of an earlier session
   void stop();
   async<> close();
   void abandon();
@@ -47,7 +51,9 @@ class Session : public std::enable_shared_from_this<Session> {
     DeliveryPtr delivery;
     size_t bytes = 0;
     int64_t attempts = 0;  // failures that counted
+    int64_t identity = 0;  // for the verdict; set at the first failure
     bool running = false;
+    bool fresh = true;
   };
   // A message that can have killed the process. No other one starts until it has left the route.
   struct Suspect {
@@ -60,13 +66,17 @@ class Session : public std::enable_shared_from_this<Session> {
   void warn(const std::string& text) const;
   milliseconds until(SteadyTime time) const;
   Deliveries deliveries() const;
+  Demand demand() const;
+  void pace(size_t asked);
   void fail(Error error);
 
   Backlog::Taken take(size_t max);
   Backlog::Taken admit_suspect();
   void acquit(const DeliveryPtr& delivery);
+  bool admit(uint64_t number);
+  void hand_back(uint64_t number);
   Batch deliver(const std::vector<uint64_t>& numbers);
-  Item* leave_route(uint64_t number);
+  Item* leave_route(uint64_t number, Receipt* receipt);
   void failed(uint64_t number, Item& item, const Error& error);
   void give_up(uint64_t number, DeadLetter letter, const std::string& place);
 
@@ -102,6 +112,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::vector<DeadLetter> dead_;
   std::vector<uint64_t> dead_numbers_;
   size_t running_ = 0;
+  size_t fresh_ = 0;
+  size_t asked_ = 0;
   size_t suspects_ = 0;  // that have not run yet, or run
   std::optional<Suspect> suspect_;
   Deliveries crash_counts_;  // to store

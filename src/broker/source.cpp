@@ -3,7 +3,6 @@
 #include "broker/session.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/redelivering.hpp"
-#include "spi/reports_reads.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::broker {
@@ -27,25 +26,30 @@ SampleSource samples_of(const SourceParts& parts) {
   return {.labels = {{"source", parts.uri}}, .read = read};
 }
 
-class BrokerConsumer final : public Consumer,
-                             public HoldAware,
-                             public ReportsReads,
-                             public Redelivering {
+class BrokerConsumer final : public Consumer, public HoldAware, public Redelivering {
  public:
   BrokerConsumer(std::shared_ptr<Source> source, SampleBoard& board)
       : source_(std::move(source)), board_(board) {}
   ~BrokerConsumer() override { session_->abandon(); }
 
   ConsumerTraits traits() const override {
+    if (source_->parts.traits) return *source_->parts.traits;
     const SourceOptions& options = source_->parts.options;
     return {.in_flight_max = options.concurrent,
             .keyed = true,
             .poll_max = std::max(kPollMax, options.concurrent),
             .window = options.prefetch,
             .unsettled_max = options.prefetch,
-            .overtakes = true};
+            .overtakes = true,
+            .reports_reads = true};
   }
-  void restarts_were_clean() override { source_->restarts_were_clean = true; }
+  std::string name_of(const Exchange& exchange) const override {
+    const auto& name = source_->parts.crash_name;
+    const Delivery* const delivery = name ? session_->find(exchange.delivery) : nullptr;
+    return delivery ? name(*delivery) : std::string();
+  }
+  bool gives_up() const override { return source_->parts.gives_up; }
+  void restarts_were_clean() override { source_->parts.state->restarts_were_clean = true; }
   async<Result<void>> open() override {
     stopped_ = false;
     board_.add(source_.get(), samples_of(source_->parts));
@@ -54,7 +58,7 @@ class BrokerConsumer final : public Consumer,
     return session_->open();
   }
   async<Result<Batch>> poll(size_t max) override { return session_->poll(max); }
-  bool wants(const Exchange&) const override { return session_->delivers(); }
+  bool wants(const Exchange& exchange) const override { return session_->wants(exchange.delivery); }
   void held(const Exchange& exchange) override { session_->held(exchange.delivery); }
   async<Result<void>> settle(std::vector<Receipt> receipts) override {
     session_->settle(receipts);
@@ -111,8 +115,11 @@ SourceOptions read_source_options(const Config& config, const SourceOptionNames&
 }
 
 std::unique_ptr<Consumer> make_source(SourceParts parts, BuildContext& context) {
+  // A source with short delays also probes soon.
+  const Backoff retry = rules_of(parts).backoff;
   Backoff pause = kTargetPause;
-  pause.initial = std::min(pause.initial, parts.options.retry_delay);
+  pause.initial = std::clamp(retry.initial, milliseconds(1), pause.initial);
+  pause.maximum = std::clamp(retry.maximum, pause.initial, pause.maximum);
   auto& turn = context.shared<CrashGate>([] { return std::make_shared<CrashGate>(); });
   auto source =
       std::make_shared<Source>(Source{std::move(parts), context.shard(), turn, TargetWatch(pause)});

@@ -53,6 +53,9 @@ struct SourceState {
   std::optional<int64_t> deliveries_max;
   // How long fetch() can go on after interrupt(). A stop waits for it before release().
   milliseconds interrupt_time{0};
+  // In place of the options, for a connector that gives failed messages back. open() can change it.
+  std::optional<RetryRules> rules;
+  bool restarts_were_clean = false;  // so the broker's count of deliveries shows no crashes
 };
 
 struct Features {
@@ -62,6 +65,9 @@ struct Features {
   bool repeats_held = false;
   // Settling needs no living connection, so release() is called after an error too.
   bool releases_after_error = false;
+  // The broker pushes as many messages as the connector allows in pace(). So a fetch() is always
+  // under way, and has no limit.
+  bool own_flow = false;
 };
 
 struct SourceParts {
@@ -69,7 +75,7 @@ struct SourceParts {
   std::string uri;
   std::string topic;               // the label of drom_source_lag
   std::string count_header;        // receives Delivery::deliveries
-  std::string dead_letter_option;  // for hints
+  std::string dead_letter_option;  // for hints; empty: the connector warns itself
   SourceOptions options;
   Features features;
   size_t fetch_bytes = kBufferBytesMax / 4;  // the size that the reply to a fetch should stay below
@@ -78,6 +84,10 @@ struct SourceParts {
   std::function<std::unique_ptr<Subscription>()> subscribe;
   // Optional: called when the route has stopped and its last subscription is closed.
   std::function<void()> stopped;
+  std::optional<ConsumerTraits> traits;  // in place of those that follow from `options`
+  // Optional, as in Redelivering: the engine counts the crashes that the broker does not.
+  std::function<std::string(const Delivery&)> crash_name;
+  bool gives_up = false;
   // Optional: further metrics.
   std::function<void(Samples& out, const Labels& labels)> samples;
 };

@@ -8,7 +8,7 @@
 #include "config/suggest.hpp"
 #include "rt/lane.hpp"
 #include "spi/checkup.hpp"
-#include "spi/failed_beans.hpp"
+#include "spi/load/failed_beans.hpp"
 
 namespace drom::credentials {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "credentials/beans.hpp"
 #include "credentials/oauth.hpp"
-#include "spi/rehearsal.hpp"
+#include "spi/test_doubles.hpp"
 
 namespace drom::credentials {
 namespace {
@@ -181,7 +181,7 @@ class Unconfigured final : public Provider {
 };
 
 bool can_do_without(const Error& error, BuildContext& context) {
-  return error.cause == LoadCause::absent && (!context.will_start() || Rehearsal::of(context));
+  return error.cause == LoadCause::absent && (!context.will_start() || TestDoubles::of(context));
 }
 
 Result<void> make_entra_bean(const std::string& name, const Config& config, BuildContext& context) {

@@ -4,7 +4,7 @@
 #include "dsl/yaml_node_reader.hpp"
 #include "dsl/yaml_routes.hpp"
 #include "engine/stand_ins.hpp"
-#include "spi/bean_type_hint.hpp"
+#include "spi/load/bean_type_hint.hpp"
 #include "spi/named_format.hpp"
 
 namespace drom {

@@ -4,7 +4,7 @@
 #include "durable/stored_message.hpp"
 #include "durable/work_rows.hpp"
 #include "machines/group_ledger.hpp"
-#include "spi/shown_message.hpp"
+#include "spi/operate/shown_message.hpp"
 
 namespace drom::durable {
 namespace {

@@ -4,7 +4,6 @@
 #include "durable/dispatcher.hpp"
 #include "durable/stored_message.hpp"
 #include "observe/samples.hpp"
-#include "spi/reports_reads.hpp"
 #include "spi/trace_context.hpp"
 
 namespace drom::durable {
@@ -13,7 +12,7 @@ namespace {
 constexpr size_t kQueueWindow = 256;
 constexpr milliseconds kIdleWaitMax = std::chrono::hours(24);
 
-class QueueConsumer final : public Consumer, public ReportsReads {
+class QueueConsumer final : public Consumer {
  public:
   QueueConsumer(QueueSource settings, BuildContext& context)
       : s_(std::move(settings)),
@@ -28,7 +27,8 @@ class QueueConsumer final : public Consumer, public ReportsReads {
             .keyed = true,
             .poll_max = std::max(s_.poll_max, s_.queue.consumers),
             .window = kQueueWindow,
-            .overtakes = !s_.judge};
+            .overtakes = !s_.judge,
+            .reports_reads = true};
   }
   async<Result<void>> open() override {
     stopped_ = false;

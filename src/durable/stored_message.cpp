@@ -1,7 +1,7 @@
 #include "durable/stored_message.hpp"
 
 #include "base/value_wire.hpp"
-#include "spi/claim_shelf.hpp"
+#include "spi/attachments/claim_shelf.hpp"
 #include "spi/saga_service.hpp"
 #include "spi/storable.hpp"
 #include "spi/trace_context.hpp"

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "durable/bucket_owner.hpp"
-#include "spi/claim_shelf.hpp"
+#include "spi/attachments/claim_shelf.hpp"
 
 namespace drom::durable {
 namespace {

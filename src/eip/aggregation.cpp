@@ -162,6 +162,7 @@ void register_beans_from(Registry& registry) {
     info.aliases = {
         std::string("org.apache.camel.processor.aggregate.").append(kOne.name).append(kSuffix)};
   registry.add(std::move(info));
+  registry.allow_copies(PartKind::bean_type, kOne.bean_type);
   if constexpr (index + 1 < kBuiltIn.size()) register_beans_from<index + 1>(registry);
 }
 

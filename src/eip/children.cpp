@@ -1,7 +1,7 @@
 #include "eip/children.hpp"
 
+#include "spi/attachments/postponed.hpp"
 #include "spi/deliveries.hpp"
-#include "spi/postponed.hpp"
 
 namespace drom {
 namespace {

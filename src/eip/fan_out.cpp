@@ -5,10 +5,9 @@
 #include "rt/completions.hpp"
 #include "rt/run_all.hpp"
 #include "rt/wait_list.hpp"
+#include "spi/attachments/caller.hpp"
+#include "spi/attachments/recall.hpp"
 #include "spi/background_work.hpp"
-#include "spi/caller.hpp"
-#include "spi/recall.hpp"
-#include "spi/shared_unit.hpp"
 
 namespace drom {
 namespace {
@@ -226,7 +225,7 @@ Exchange correlated_copy(const Exchange& original, const EvalEnv& env) {
   Exchange out = original.copy();
   out.properties.set("CamelCorrelationId",
                      std::string(env.instance()) + "-" + std::to_string(original.serial));
-  share_unit(out);
+  if (out.unit) out.unit->has_parts = true;
   return out;
 }
 

@@ -3,9 +3,9 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/grouped_messages.hpp"
 #include "eip/rollback_mark.hpp"
-#include "spi/caller.hpp"
+#include "spi/attachments/caller.hpp"
+#include "spi/attachments/handling.hpp"
 #include "spi/destinations.hpp"
-#include "spi/handling.hpp"
 
 namespace drom {
 namespace {

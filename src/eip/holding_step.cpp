@@ -7,8 +7,8 @@
 
 #include "drom/rt/unit_of_work.hpp"
 #include "rt/completions.hpp"
-#include "spi/caller.hpp"
-#include "spi/places.hpp"
+#include "spi/attachments/caller.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "observe/samples.hpp"
 #include "spi/background_work.hpp"
-#include "spi/holders.hpp"
+#include "spi/load/holders.hpp"
 
 namespace drom {
 

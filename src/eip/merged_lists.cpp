@@ -6,7 +6,6 @@
 
 #include "config/uri_text.hpp"
 #include "eip/aggregation.hpp"
-#include "spi/list_items.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -70,11 +69,7 @@ class ListWalk {
       for (const StepSpec& branch : spec.steps) block({&branch, 1}, list);
       return collects(spec);
     }
-    if (is_one_of(name, {"log", "setHeader", "setHeaders", "setProperty", "setVariable",
-                         "setVariables", "removeHeader", "removeHeaders", "removeProperty",
-                         "removeProperties", "removeVariable", "setExchangePattern", "delay",
-                         "throttle", "validate", "sort", "transacted", "threads", "choice"}) ||
-        spec.has_steps) {
+    if (traits_of(spec, context_.registry()).keeps_body || name == "sort" || spec.has_steps) {
       bool kept = block(spec.steps, list);
       for (const StepSpec& clause : spec.clauses) kept = block(clause.steps, list) && kept;
       return kept;
@@ -87,7 +82,7 @@ class ListWalk {
     const std::string address = address_of_step(spec, context_);
     const ComponentInfo* const component = context_.registry().component_of(address);
     if (!component) return false;
-    if (sends_list_items(context_.registry(), *component)) {
+    if (component->sends_list_items) {
       if (sent && warned_.insert(spec.where.text()).second)
         context_.diagnostics().warning(
             "E0511", spec.where,

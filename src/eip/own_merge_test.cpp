@@ -5,7 +5,6 @@
 #include <filesystem>
 
 #include "drom/drom.hpp"
-#include "spi/list_items.hpp"
 #include "support/engine_fixture.hpp"
 
 namespace drom {
@@ -108,7 +107,7 @@ struct MergeRun : testing::EngineTest {
     MergeRun run;
     ComponentInfo records = *run.engine.registry().component("mock");
     records.scheme = "records";
-    note_sends_list_items(run.engine.registry(), records);
+    records.sends_list_items = true;
     run.engine.registry().add(std::move(records));
     run.route("main", "direct:in", steps);
     run.route("out", "direct:out", "to: 'records:a'");

@@ -7,7 +7,5 @@ namespace drom {
 class Registry;
 
 void register_steps(Registry& registry);
-// Declares which of them, and of their beans, several threads can run (Registry::allow_copies).
-void allow_copies_of_steps(Registry& registry);
 
 }  // namespace drom

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "expr/variables.hpp"
-#include "spi/postponed.hpp"
+#include "spi/attachments/postponed.hpp"
 
 namespace drom {
 namespace {

@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
-#include "spi/asking.hpp"
-#include "spi/caller.hpp"
+#include "spi/attachments/caller.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/forwarding.hpp"
 
 namespace drom {
 namespace {
 
-class PatternProducer final : public ForwardingProducer, public Asking {
+class PatternProducer final : public ForwardingProducer, public HasSendTraits {
  public:
   PatternProducer(std::unique_ptr<Producer> inner, ExchangePattern pattern)
       : ForwardingProducer(std::move(inner)), pattern_(pattern) {}
@@ -28,7 +28,11 @@ class PatternProducer final : public ForwardingProducer, public Asking {
     return in_only() && (inner_->defers_in_transaction() || inner_->defers_when_in_only());
   }
   bool defers_when_in_only() const override { return in_only() && inner_->defers_when_in_only(); }
-  Asks asks() const override { return Asks::no; }  // the option has decided
+  SendTraits send_traits() const override {
+    SendTraits out = send_traits_of(*inner_);
+    out.asks = SendTraits::Asks::no;  // the option has decided
+    return out;
+  }
   bool pipelines() const override { return in_only() && inner_->pipelines(); }
 
  private:

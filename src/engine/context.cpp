@@ -6,10 +6,10 @@
 #include "engine/catalog/catalog_names.hpp"
 #include "engine/engine_properties.hpp"
 #include "resilience/guarded_endpoint.hpp"
-#include "spi/call_sites.hpp"
+#include "spi/load/call_sites.hpp"
+#include "spi/load/run_services.hpp"
 #include "spi/placement.hpp"
-#include "spi/places.hpp"
-#include "spi/run_services.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom {
 

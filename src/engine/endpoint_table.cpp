@@ -18,11 +18,12 @@
 #include "spi/call_id.hpp"
 #include "spi/checkup.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/observed_producer.hpp"
 #include "spi/placement.hpp"
-#include "spi/places.hpp"
-#include "spi/rehearsal.hpp"
+#include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
+#include "spi/test_doubles.hpp"
+#include "spi/trace/observed_producer.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom {
 namespace {
@@ -164,8 +165,8 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
     stub_schemes_.pop_back();
     return stand_in;
   }
-  if (Rehearsal* const rehearsal = made ? Rehearsal::of(context_) : nullptr)
-    made = rehearsal->replace(std::move(*made), *info, config, context_);
+  if (TestDoubles* const doubles = made ? TestDoubles::of(context_) : nullptr)
+    made = doubles->replace(std::move(*made), *info, config, context_);
   if (made)
     made = guard_endpoint(std::move(*made), common.policy(config), cache_key(uri, parameters),
                           context_);
@@ -295,7 +296,7 @@ void EndpointTable::observe(DynamicTarget& target, Endpoint& endpoint, const std
   const Places& places = Places::of(context_);
   if (!places.computing) return;
   Producer& producer = target.producer ? *target.producer : *target.known;
-  SendTarget named{places.mask(endpoint.uri()), interface_of<SpanDescriber>(endpoint)};
+  SendTarget named{places.mask(endpoint.uri()), interface_of<EndpointSpans>(endpoint)};
   target.producer = std::make_unique<ObservedProducer>(
       producer, std::move(target.producer), *places.computing,
       ObservedProducer::Options{

@@ -18,7 +18,7 @@
 #include "rt/lane.hpp"
 #include "rt/outside.hpp"
 #include "rt/real_clock.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/trail.hpp"
 
 namespace drom {
 namespace {

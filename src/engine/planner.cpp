@@ -23,14 +23,15 @@
 #include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
 #include "spi/deliveries.hpp"
-#include "spi/history_choices.hpp"
+#include "spi/load/scripts_loaded.hpp"
 #include "spi/placement.hpp"
-#include "spi/places.hpp"
 #include "spi/route_graph.hpp"
-#include "spi/scripts_loaded.hpp"
+#include "spi/span_names.hpp"
 #include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/history_choices.hpp"
+#include "spi/trace/places.hpp"
+#include "spi/trace/trail.hpp"
 #include "sql/block_plan.hpp"
 
 namespace drom {
@@ -75,9 +76,9 @@ void keep_originals(const std::vector<BuiltRoute>& routes, std::set<std::string>
 void describe_source(Endpoint& source, StepPlace& place, RouteRunner& runner,
                      const Registry& registry) {
   place.label = place.endpoint = source.uri();
-  place.describer = interface_of<SpanDescriber>(source);
+  place.describer = interface_of<EndpointSpans>(source);
   if (const ComponentInfo* const component = registry.component_of(place.endpoint))
-    runner.set_attempt_header(registry.find<AttemptHeader>(component->scheme));
+    runner.set_attempt_header(component->attempts);
 }
 
 void place_source(const BuiltRoute& route, BuildContext& context) {

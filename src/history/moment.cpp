@@ -5,7 +5,7 @@
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
 #include "spi/call_id.hpp"
-#include "spi/shown_message.hpp"
+#include "spi/operate/shown_message.hpp"
 
 namespace drom::history {
 namespace {

@@ -1,8 +1,8 @@
 // One span as the history and the live tap keep it. Plain data.
 #pragma once
 
-#include "spi/observer.hpp"
 #include "spi/stored_work.hpp"
+#include "spi/trace/observer.hpp"
 
 namespace drom::history {
 

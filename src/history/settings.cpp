@@ -5,8 +5,8 @@
 #include "config/option_value.hpp"
 #include "engine/engine_properties.hpp"
 #include "observe/service_name.hpp"
-#include "spi/history_choices.hpp"
-#include "spi/observer.hpp"
+#include "spi/trace/history_choices.hpp"
+#include "spi/trace/observer.hpp"
 
 namespace drom::history {
 namespace {

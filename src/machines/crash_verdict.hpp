@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "drom/base/error.hpp"
 #include "drom/base/time.hpp"
 
 namespace drom {
@@ -34,6 +35,15 @@ constexpr AfterCrashes judge_crashes(int64_t crashes) {
 inline std::string crash_reason(int64_t crashes) {
   return "set aside: the process ended " + std::to_string(crashes) +
          " times in a row while handling it (look for a crash or a lack of memory)";
+}
+
+// A broker's count includes restarts that a message only waited through. So only the first message
+// that a process receives is set aside, after this many deliveries unless the source has a limit.
+inline constexpr int64_t kDeliveriesToSetAside = 10;
+inline Error set_aside_error(int64_t deliveries) {
+  return {ErrorKind::data,
+          "set aside: the broker has delivered it " + std::to_string(deliveries) + " times before",
+          "it may end the process; look for a crash or a lack of memory"};
 }
 
 // Admits the suspects of all sources of an engine, one at a time. Otherwise a slow message of one

@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "spi/observer.hpp"
+#include "spi/trace/observer.hpp"
 
 namespace drom {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "spi/late_send.hpp"
+#include "spi/attachments/late_send.hpp"
 
 namespace drom {
 

@@ -7,7 +7,7 @@
 #include "net/http/wire/url.hpp"
 #include "net/stream/tls_options.hpp"
 #include "otel/wire.hpp"
-#include "spi/observer.hpp"
+#include "spi/trace/observer.hpp"
 
 namespace drom::otel {
 

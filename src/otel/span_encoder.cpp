@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "config/secrets.hpp"
+#include "generated/header_names.hpp"
 #include "spi/call_id.hpp"
 #include "spi/trace_context.hpp"
 
@@ -66,10 +67,10 @@ std::string_view name_of(SpanEnd outcome) {
 void note_message(const Exchange& exchange, SpanNotes& notes) {
   const Headers& headers = exchange.message.headers;
   if (exchange.key.empty())
-    notes.header("drom.key", exchange, "outbox.key");
+    notes.header("drom.key", exchange, kStoredEventKey);
   else
     notes.text("drom.key", exchange.key);
-  const std::string_view event = headers.text("outbox.eventId");
+  const std::string_view event = headers.text(kStoredEventId);
   notes.text("drom.event_id", event.empty() ? headers.text(kEventId) : event);
 }
 
@@ -82,7 +83,7 @@ bool is_letter_at(std::string_view text, size_t at) {
 bool is_exported(const StepPlace& place, bool all_steps) {
   if (all_steps || place.level == SpanLevel::route) return true;
   // The span of the route that it calls would repeat that of a direct call.
-  if (place.level == SpanLevel::send) return !place.endpoint.starts_with("direct:");
+  if (place.level == SpanLevel::send) return !place.calls_route;
   return place.traits.has_span;
 }
 

@@ -45,7 +45,7 @@ class SharedProducer final : public AsyncProcessor {
   bool closing_ = false;
 };
 
-class GuardedProducer final : public ForwardingProducer, public DeliveryAware {
+class GuardedProducer final : public ForwardingProducer, public HasSendTraits {
  public:
   GuardedProducer(std::shared_ptr<Policy> policy, SharedProducer& shared, Guarded::Target target)
       : ForwardingProducer(shared.producer()),
@@ -58,9 +58,10 @@ class GuardedProducer final : public ForwardingProducer, public DeliveryAware {
     if (batch.size() == 1 && batch.front().running()) return guarded_.call(batch.front(), scope);
     return run_each(batch, scope);
   }
-  bool leaves_body() const override {
-    const auto* const aware = interface_of<DeliveryAware>(wrapped());
-    return aware && aware->leaves_body();
+  SendTraits send_traits() const override {
+    SendTraits out = send_traits_of(*inner_);
+    out.delivery_aware = true;
+    return out;
   }
   const Guarded& guarded() const { return guarded_; }
   async<> close() override { return shared_.close(); }

@@ -4,11 +4,11 @@
 #include "base/refusal.hpp"
 #include "drom/rt/body_stream.hpp"
 #include "model/header_nature.hpp"
+#include "spi/attachments/required_call.hpp"
 #include "spi/call_record.hpp"
 #include "spi/placement.hpp"
-#include "spi/required_call.hpp"
+#include "spi/trace/trail.hpp"
 #include "spi/trace_context.hpp"
-#include "spi/trail.hpp"
 
 namespace drom {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <atomic>
 
+#include "spi/attachments/recall.hpp"
 #include "spi/background_work.hpp"
 #include "spi/call_record.hpp"
-#include "spi/recall.hpp"
 
 namespace drom {
 

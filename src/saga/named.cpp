@@ -3,12 +3,12 @@
 #include <ranges>
 
 #include "durable/stored_message.hpp"
-#include "saga/decisions.hpp"
-#include "saga/plan.hpp"
-#include "saga/run.hpp"
-#include "saga/signals.hpp"
-#include "spi/holders.hpp"
-#include "spi/required_call.hpp"
+#include "saga/plan/plan.hpp"
+#include "saga/run/decisions.hpp"
+#include "saga/run/run.hpp"
+#include "saga/run/signals.hpp"
+#include "spi/attachments/required_call.hpp"
+#include "spi/load/holders.hpp"
 #include "spi/saga_service.hpp"
 #include "spi/step_support.hpp"
 

@@ -2,7 +2,7 @@
 #include "drom/dsl/saga.hpp"
 
 #include "rt/failpoint.hpp"
-#include "saga/definition.hpp"
+#include "saga/plan/definition.hpp"
 #include "support/engine_fixture.hpp"
 
 namespace drom {

@@ -1,9 +1,9 @@
 #include "saga/service.hpp"
 
-#include "saga/blocks.hpp"
-#include "saga/recovery.hpp"
-#include "saga/stores.hpp"
-#include "saga/tables.hpp"
+#include "saga/operate/stores.hpp"
+#include "saga/run/blocks.hpp"
+#include "saga/run/recovery.hpp"
+#include "saga/store/tables.hpp"
 #include "spi/step_support.hpp"
 #include "spi/template_bean.hpp"
 #include "sql/data_source.hpp"

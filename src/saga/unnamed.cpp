@@ -1,9 +1,9 @@
 #include "saga/unnamed.hpp"
 
-#include "saga/call_target.hpp"
+#include "saga/plan/call_target.hpp"
 #include "spi/call_id.hpp"
 #include "spi/call_record.hpp"
-#include "spi/places.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom::saga {
 namespace {

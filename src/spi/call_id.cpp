@@ -5,7 +5,7 @@
 #include "generated/header_names.hpp"
 #include "model/attachment.hpp"
 #include "spi/arrival.hpp"
-#include "spi/call_sites.hpp"
+#include "spi/load/call_sites.hpp"
 
 namespace drom {
 namespace {

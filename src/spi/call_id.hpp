@@ -23,6 +23,20 @@ class CallSites;
 inline constexpr std::string_view kEventId = "eventId";
 inline constexpr std::string_view kIdempotencyKey = "Idempotency-Key";
 
+enum class SendEffect : uint8_t {
+  none,        // it reads
+  repeatable,  // twice is as good as once
+  each_time,   // unless the receiver knows one of its ids
+};
+
+// A send as its receiver sees it.
+struct SendPreview {
+  SendEffect effect = SendEffect::each_time;
+  std::vector<std::string> ids = {};
+  std::string operation = {};  // "POST /charges"
+  std::string content_type = {};
+};
+
 // A second base of a Producer that sends ids. Routes that reach none keep no record of their calls.
 class Receiver {
  public:
@@ -38,6 +52,11 @@ class Receiver {
   Receiver(BuildContext& context, Traits traits);
   virtual ~Receiver() = default;
   bool is_third_party() const { return traits_.third_party; }
+  // Sends nothing; the error is the one that the send would have. nullopt: its ids are those of
+  // call_id().
+  virtual std::optional<Result<SendPreview>> preview(const Exchange&, Scope&) const {
+    return std::nullopt;
+  }
 
  private:
   friend class CallSites;

@@ -101,19 +101,32 @@ class KeptForm {
   virtual void prepare_to_keep(Message& message) const { preserve_body(message); }
 };
 
-// A Producer that asks delivery_of() (deliveries.hpp).
-class DeliveryAware {
- public:
-  virtual ~DeliveryAware() = default;
-  // True if it sends the body only in a delivery.
-  virtual bool leaves_body() const = 0;
+struct SendTraits {
+  // Whether an InOut exchange is a request. Inside `transacted`, only a request whose reply is read
+  // leaves before the commit.
+  enum class Asks : uint8_t {
+    no,
+    yes,
+    unsure,  // no option tells of a reply, and such sends usually publish: it waits, with a warning
+  };
+  Asks asks = Asks::no;
+  bool answers_caller = false;  // it sends the route's reply, which carries no trace
+  bool stands_in = false;       // for another producer, so it need not wait for a commit
+  bool delivery_aware = false;  // it asks delivery_of() (deliveries.hpp)
+  bool leaves_body = false;     // it sends the body only in a delivery
 };
 
-// A Producer that replaces another one, which need not wait for a commit.
-class StandsIn {
+// A Producer with other traits than the default ones.
+class HasSendTraits {
  public:
-  virtual ~StandsIn() = default;
+  virtual ~HasSendTraits() = default;
+  virtual SendTraits send_traits() const = 0;
 };
+
+inline SendTraits send_traits_of(const Producer& producer) {
+  const auto* const own = interface_of<const HasSendTraits>(producer);
+  return own ? own->send_traits() : SendTraits();
+}
 
 // A Producer behind interceptSendToEndpoint. In a transaction the interceptors run at once, and
 // only the send to wrapped() waits for the commit.

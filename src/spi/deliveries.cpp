@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "model/attachment.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/load/call_sites.hpp"
 
 namespace drom {
 namespace {

@@ -26,11 +26,6 @@ struct SendWay {
 void mark_delivery(Exchange& exchange, const Scope& scope, Delivering what = {true, true});
 Delivering delivery_of(const Exchange& exchange, const Scope& scope);
 
-// The same question for the written options of a computed URI; bound under the scheme.
-struct LeavesBody {
-  bool (*with_options)(const std::vector<std::string>& names);
-};
-
 class Deliveries {
  public:
   // Replaces the position of the step that is being built while it lives.
@@ -48,7 +43,7 @@ class Deliveries {
   };
   struct Written {
     Location where = {};
-    bool asks = true;  // its producer can be DeliveryAware
+    bool asks = true;  // its producer can ask delivery_of()
     bool leaves_body = false;
     bool computed_query = false;  // which can hold all that the target needs
     bool no_reply = false;

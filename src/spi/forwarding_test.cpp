@@ -7,10 +7,11 @@
 namespace drom {
 namespace {
 
-class PipeliningTarget final : public Producer, public StandsIn {
+class PipeliningTarget final : public Producer, public HasSendTraits {
  public:
   async<> run(Batch&, Scope&) override { co_return; }
   bool pipelines() const override { return true; }
+  SendTraits send_traits() const override { return {.stands_in = true}; }
   std::string data_source() const override { return "shop"; }
 };
 
@@ -32,7 +33,7 @@ TEST(Forwarding, AnOptionalInterfaceIsFoundBehindSeveralWrappers) {
   const auto target = std::make_shared<PipeliningTarget>();
   ForwardingProducer outer(std::make_unique<SequentialWrapper>(target));
   Producer& producer = outer;
-  EXPECT_EQ(interface_of<StandsIn>(producer), target.get());
+  EXPECT_EQ(interface_of<HasSendTraits>(producer), target.get());
   EXPECT_EQ(interface_of<RemoteCall>(producer), nullptr);
 }
 

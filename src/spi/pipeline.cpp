@@ -12,12 +12,11 @@
 #include "model/error_place.hpp"
 #include "model/parsed_body.hpp"
 #include "rt/task_failures.hpp"
-#include "spi/handling.hpp"
-#include "spi/late_send.hpp"
-#include "spi/left_to_caller.hpp"
-#include "spi/postponed.hpp"
-#include "spi/probe.hpp"
-#include "spi/recall.hpp"
+#include "spi/attachments/handling.hpp"
+#include "spi/attachments/late_send.hpp"
+#include "spi/attachments/postponed.hpp"
+#include "spi/attachments/recall.hpp"
+#include "spi/trace/probe.hpp"
 
 namespace drom {
 
@@ -382,7 +381,7 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overla
     place_errors(running, steps[at], scope.route);
     for (size_t i = 0; policy && i < running.size(); ++i) {
       if (!running[i].failed() || running[i].error_exhausted) continue;
-      if (LeftToCaller::take(running[i])) continue;
+      if (Handling::is_left_to_caller(running[i])) continue;
       const Exchange* copy = before.empty() ? nullptr : &before[i];
       co_await policy->handle(running[i], copy, steps[at], scope);
       waited = true;

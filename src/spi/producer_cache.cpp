@@ -2,8 +2,8 @@
 
 #include "rt/run_all.hpp"
 #include "rt/wait_list.hpp"
-#include "spi/places.hpp"
 #include "spi/route_graph.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom {
 

@@ -2,7 +2,7 @@
 
 #include "drom/config/language.hpp"
 #include "drom/spi/thread_safe.hpp"
-#include "spi/replaced_component.hpp"
+#include "spi/load/replaced_component.hpp"
 
 namespace drom {
 namespace {
@@ -33,6 +33,7 @@ void Registry::add(ComponentInfo info) {
 
 void Registry::add(StepInfo info) {
   note_added(PartKind::step, info.name);
+  if (info.traits.copies) allow_copies(PartKind::step, info.name);
   steps_[info.name] = std::move(info);
 }
 

@@ -2,7 +2,7 @@
 
 #include "drom/rt/unit_of_work.hpp"
 #include "model/attachment.hpp"
-#include "spi/required_call.hpp"
+#include "spi/attachments/required_call.hpp"
 
 namespace drom {
 namespace {

@@ -9,9 +9,9 @@
 #include "expr/suggest.hpp"
 #include "expr/variables.hpp"
 #include "rt/sandbox_parent.hpp"
-#include "spi/postponed.hpp"
-#include "spi/postponed_call.hpp"
-#include "spi/scripts_loaded.hpp"
+#include "spi/attachments/postponed.hpp"
+#include "spi/attachments/postponed_call.hpp"
+#include "spi/load/scripts_loaded.hpp"
 
 namespace drom {
 namespace {

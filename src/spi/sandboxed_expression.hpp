@@ -1,6 +1,6 @@
 // The engine's side of a language that runs in a Sandbox: the common options, the input, and the
 // answers to questions about the exchange. A call is tried in this process first; one to the child is
-// awaited where a step allows it (spi/postponed.hpp). Immutable after prepare(); any thread.
+// awaited where a step allows it (spi/attachments/postponed.hpp). Immutable after prepare(); any thread.
 #pragma once
 
 #include "drom/config/language.hpp"

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "spi/observer.hpp"
+#include "spi/trace/observer.hpp"
 
 namespace drom {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "spi/call_sites.hpp"
+#include "spi/load/call_sites.hpp"
 
 namespace drom {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "drom/spi/build_context.hpp"
-#include "spi/failed_beans.hpp"
+#include "spi/load/failed_beans.hpp"
 
 namespace drom {
 

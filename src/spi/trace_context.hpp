@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "spi/observer.hpp"
+#include "spi/trace/observer.hpp"
 
 namespace drom {
 

@@ -3,7 +3,7 @@
 #include "base/lazy_library.hpp"
 #include "rt/virtual_time.hpp"
 #include "spi/placement.hpp"
-#include "spi/rehearsal.hpp"
+#include "spi/test_doubles.hpp"
 #include "sql/checkup/checkup.hpp"
 #include "sql/dialect/syntax.hpp"
 #include "sql/driver.hpp"
@@ -116,9 +116,9 @@ ConfigSpec sqlite_spec() {
 }
 
 std::string init_of(const Config& config, BuildContext& context, const std::string& file) {
-  const Rehearsal* const rehearsal = Rehearsal::of(context);
+  const TestDoubles* const doubles = TestDoubles::of(context);
   const bool runs =
-      context.will_start() && !Checkup::of(context) && (!rehearsal || rehearsal->initializes(file));
+      context.will_start() && !Checkup::of(context) && (!doubles || doubles->initializes(file));
   return runs ? config.text("init") : "";
 }
 
@@ -129,7 +129,7 @@ SqliteOptions common_options(const std::string& name, const std::string& file, c
   options.file = local_path(file, context);
   options.acquire_timeout = config.duration("acquireTimeout");
   options.statements_max = static_cast<size_t>(config.integer("statements"));
-  options.confined = Rehearsal::of(context) && Rehearsal::of(context)->confines();
+  options.confined = TestDoubles::of(context) && TestDoubles::of(context)->confines();
   options.init = init_of(config, context, file);
   options.creates = context.will_start();
   if (Checkup::of(context)) {

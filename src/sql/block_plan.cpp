@@ -1,7 +1,6 @@
 #include "sql/block_plan.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "drom/spi/idempotent_repository.hpp"
 #include "spi/capabilities.hpp"
@@ -10,15 +9,11 @@
 namespace drom::sql {
 namespace {
 
-// Besides the pure steps. They wait only for their children or their target.
-constexpr auto kPassingSteps = std::to_array<std::string_view>(
-    {"choice", "doTry", "filter", "log", "loop", "multicast", "pipeline", "rollback", "split",
-     "step", "stop", "throwException", "to", "validate", "marshal", "unmarshal", "sort"});
-
 bool has_sql_inbox(const StepSpec& step, BuildContext& context) {
+  const StepTraits traits = traits_of(step, context.registry());
   const auto* const repository =
-      context.registry().find<IdempotentRepository>(bean_name(step.text("idempotentRepository")));
-  return step.name == "idempotentConsumer" && repository && repository->transactional();
+      context.registry().find<IdempotentRepository>(bean_name(step.text(traits.store_option)));
+  return traits.marks_duplicates && repository && repository->transactional();
 }
 
 bool waits_by_itself(const StepSpec& step, BuildContext& context) {
@@ -28,13 +23,14 @@ bool waits_by_itself(const StepSpec& step, BuildContext& context) {
   if (step.function) return step.function.target<ProcessCoroutine>() != nullptr;
   // One with a transaction of its own, or none, would miss rows that the outer one has seen.
   if (info->traits.opens_unit) return step.find("ref") != nullptr;
-  return !info->traits.pure && std::ranges::count(kPassingSteps, step.name) == 0 &&
-         !has_sql_inbox(step, context);
+  return !info->traits.pure && !info->traits.never_waits && !has_sql_inbox(step, context);
 }
 
 bool any_waits(std::span<const StepSpec> steps, BuildContext& context) {
   return std::ranges::any_of(steps, [&](const StepSpec& step) {
-    if (step.name == "saga" && step.find("name")) return false;  // it runs after the commit
+    const StepTraits traits = traits_of(step, context.registry());
+    // A stored saga runs after the commit.
+    if (traits.role == StepRole::saga && step.find(traits.store_option)) return false;
     return waits_by_itself(step, context) || any_waits(step.steps, context) ||
            std::ranges::any_of(step.clauses,
                                [&](const StepSpec& one) { return any_waits(one.steps, context); });
@@ -45,9 +41,11 @@ bool any_waits(std::span<const StepSpec> steps, BuildContext& context) {
 bool ends_with_send(std::span<const StepSpec> steps, BuildContext& context) {
   if (steps.empty()) return false;
   const StepSpec& last = steps.back();
-  if (last.name == "filter" || (has_sql_inbox(last, context) && !last.find("eager")))
+  const StepTraits traits = traits_of(last, context.registry());
+  if (traits.chooses || (has_sql_inbox(last, context) && !last.find("eager")))
     return ends_with_send(last.steps, context);
-  return last.name == "to" && std::ranges::all_of(last.options, [](const OptionText& option) {
+  return traits.only_sends && !traits.computes_uri &&
+         std::ranges::all_of(last.options, [](const OptionText& option) {
            return option.name == "uri" || option.name == "id" || option.name == "description";
          });
 }

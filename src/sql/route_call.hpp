@@ -4,7 +4,7 @@
 
 #include <span>
 
-#include "spi/recall.hpp"
+#include "spi/attachments/recall.hpp"
 #include "sql/driver.hpp"
 
 namespace drom::sql {

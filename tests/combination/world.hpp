@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "app/prove/model.hpp"
+#include "prove/model.hpp"
 
 namespace drom::combination {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <map>
 
-#include "spi/observer.hpp"
+#include "spi/trace/observer.hpp"
 
 namespace drom::testing {
 

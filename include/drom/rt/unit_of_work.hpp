@@ -81,6 +81,9 @@ class UnitOfWork {
   void on_commit(std::function<void()> callback) { after_commit_.push_back(std::move(callback)); }
 
   Isolation isolation = Isolation::server_default;  // applies when the transaction opens
+  bool has_parts = false;  // parts, branches or rounds share it, so more locks can follow
+  // Set if nothing repeats it after its commit: whether its data source stores deferred sends.
+  std::optional<bool> final_captures;
 
  private:
   async<Result<void>> store_sends();

@@ -48,6 +48,9 @@ struct ConsumerTraits {
   // A failed exchange comes again, and those of other keys go on meanwhile. Where messages choose
   // their destination, the engine then fails those at once whose destination is down or slow.
   bool overtakes = false;
+  // After a failure, poll() returns as soon as a read has worked, even an empty one. Otherwise a
+  // poll that has not failed a second after open() counts as a read.
+  bool reports_reads = false;
 };
 
 class Consumer {

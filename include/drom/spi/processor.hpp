@@ -18,7 +18,7 @@
 
 namespace drom {
 
-class Probe;  // spi/observer.hpp
+class Probe;  // spi/trace/observer.hpp
 
 class Processor {
  public:

@@ -50,6 +50,13 @@ struct CureHints {
   std::vector<std::string> risky_options = {};
 };
 
+// The header in which a source counts the deliveries of a message, for the spans of its routes.
+struct AttemptHeader {
+  std::string name = {};      // empty: it does not count
+  int64_t first = 0;          // its value in the first delivery
+  bool only_if_kept = false;  // on other messages, the header is left from an earlier route
+};
+
 struct ComponentInfo {
   std::string scheme;
   ConfigSpec (*spec)() = nullptr;
@@ -70,6 +77,14 @@ struct ComponentInfo {
   // relies on its stub would start to reach real servers, or to trigger routes that do.
   bool stubbed_by_star = false;
   CureHints cure = {};
+  AttemptHeader attempts = {};
+  // It reaches only the process, its data sources and local folders, so `drom prove` runs it as it
+  // is. It goes without saying if it stays_in_process().
+  bool local = false;
+  bool queues = false;            // a route at the same URI takes the message later
+  bool sends_list_items = false;  // each item of a list is a message of its own
+  // True if a computed URI with these options sends the body only when it delivers a stored message.
+  bool (*leaves_body)(const std::vector<std::string>& options) = nullptr;
 
   bool stays_in_process() const { return calls_route || stands_in || in_process != InProcess::no; }
 };
@@ -112,6 +127,10 @@ struct StepTraits {
 
   StepRole role = StepRole::other;
   std::string_view store_option = {};  // without it, the step keeps its state in memory
+
+  bool copies = false;       // as Registry::allow_copies()
+  bool never_waits = false;  // but for its children or its target. It goes without saying if pure
+  bool keeps_body = false;   // it passes the body on, and reads it only in its options and children
 };
 
 struct StepInfo {

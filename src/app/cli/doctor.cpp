@@ -1,4 +1,4 @@
-#include "app/doctor/doctor.hpp"
+#include "doctor/doctor.hpp"
 
 #include <CLI/CLI.hpp>
 #include <cstdio>

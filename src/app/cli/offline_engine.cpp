@@ -9,7 +9,7 @@
 #include "observe/spd_log.hpp"
 #include "outbox/operate/stores.hpp"
 #include "outbox/table/subscribers.hpp"
-#include "saga/stores.hpp"
+#include "saga/operate/stores.hpp"
 #include "sql/schemas.hpp"
 
 namespace drom::cli {

@@ -5,15 +5,15 @@
 #include <fstream>
 
 #include "app/cli/common.hpp"
-#include "app/prove/report.hpp"
-#include "app/prove/scenarios.hpp"
-#include "app/prove/scratch_server.hpp"
 #include "app/words.hpp"
 #include "app/yaml_kind.hpp"
 #include "config/secrets.hpp"
+#include "prove/report.hpp"
+#include "prove/scenarios.hpp"
+#include "prove/scratch_server.hpp"
 #include "rt/crew.hpp"
 #include "rt/files/text_file.hpp"
-#include "spi/shown_message.hpp"
+#include "spi/operate/shown_message.hpp"
 
 namespace drom::cli {
 namespace {

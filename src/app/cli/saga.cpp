@@ -4,8 +4,8 @@
 #include "app/cli/own_tables.hpp"
 #include "drom/base/json.hpp"
 #include "observe/spd_log.hpp"
-#include "saga/operate.hpp"
-#include "saga/stores.hpp"
+#include "saga/operate/operate.hpp"
+#include "saga/operate/stores.hpp"
 
 namespace drom::cli {
 namespace {

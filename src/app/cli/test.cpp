@@ -3,9 +3,9 @@
 #include <fstream>
 
 #include "app/cli/common.hpp"
-#include "app/junit.hpp"
-#include "app/text_tests.hpp"
 #include "outbox/relay/fail_once.hpp"
+#include "testing/junit.hpp"
+#include "testing/text_tests.hpp"
 
 namespace drom::cli {
 namespace {

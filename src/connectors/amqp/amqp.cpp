@@ -1,7 +1,6 @@
 #include "connectors/amqp/options.hpp"
-#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/span_names.hpp"
 #include "spi/steering.hpp"
 #include "spi/step_support.hpp"
@@ -27,16 +26,17 @@ class AmqpEndpoint final : public Endpoint,
     const std::string client = subscription.global ? "" : options_.broker.connect.container + "|";
     return uri() + "?subscription=" + client + subscription.name;
   }
-  Conduct conduct() const override {
+  DeliverySemantics semantics() const override {
     const bool kept = options_.destination.kind != Destination::Kind::topic ||
                       options_.source.subscription.durable;
-    return {.source = kept ? Conduct::Source::redelivers : Conduct::Source::forgets,
-            .in_order = true,
-            .begins_transaction = options_.transacted,
-            .joins_transaction = options_.joins,
-            .channel = uri(),
-            .id_header = "JMSMessageID",
-            .key_header = "JMSXGroupID"};
+    return {
+        .source = kept ? DeliverySemantics::Source::redelivers : DeliverySemantics::Source::forgets,
+        .in_order = true,
+        .begins_transaction = options_.transacted,
+        .joins_transaction = options_.joins,
+        .channel = uri(),
+        .id_header = "JMSMessageID",
+        .key_header = "JMSXGroupID"};
   }
   SpanFacts fixed_facts(SpanLevel level) const override {
     return messaging::facts(level, {.system = "jms",
@@ -118,7 +118,6 @@ std::unique_ptr<Endpoint> make_endpoint(EndpointOptions options, BuildContext& c
 }  // namespace jms
 
 void register_amqp_connector(Registry& registry) {
-  registry.bind("amqp", std::make_shared<AttemptHeader>(AttemptHeader{"JMSXDeliveryCount", 1}));
   registry.add(jms::ibmmq_component());
   registry.add(BeanInfo{"drom.amqp",
                         jms::factory_spec,
@@ -140,7 +139,8 @@ void register_amqp_connector(Registry& registry) {
                              .make = jms::make_amqp,
                              .aliases = {"jms", "activemq", "activemq6", "sjms", "sjms2"},
                              .message_id_headers = {"JMSMessageID"},
-                             .cure = {.risky_options = {"concurrentConsumers"}}});
+                             .cure = {.risky_options = {"concurrentConsumers"}},
+                             .attempts = {"JMSXDeliveryCount", 1}});
 }
 
 }  // namespace drom

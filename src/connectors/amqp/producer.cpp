@@ -4,7 +4,6 @@
 #include "net/amqp/requests.hpp"
 #include "rt/outside.hpp"
 #include "rt/run_all.hpp"
-#include "spi/asking.hpp"
 #include "spi/capabilities.hpp"
 
 namespace drom::jms {
@@ -22,7 +21,7 @@ std::string selector_for(const std::string& id) {
   return out + "'";
 }
 
-class AmqpProducer final : public Producer, public KeptForm, public Asking {
+class AmqpProducer final : public Producer, public KeptForm, public HasSendTraits {
  public:
   AmqpProducer(const EndpointOptions& options, BuildContext& context)
       : options_(options),
@@ -33,9 +32,9 @@ class AmqpProducer final : public Producer, public KeptForm, public Asking {
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return options_.joins; }
-  Asks asks() const override {
-    if (options_.reply.disabled) return Asks::no;
-    return options_.reply.names_timeout ? Asks::yes : Asks::unsure;
+  SendTraits send_traits() const override {
+    if (options_.reply.disabled) return {};
+    return {options_.reply.names_timeout ? SendTraits::Asks::yes : SendTraits::Asks::unsure};
   }
   void prepare_to_keep(Message& message) const override { to_kept_form(message); }
 

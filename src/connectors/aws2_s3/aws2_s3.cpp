@@ -1,6 +1,6 @@
 #include "connectors/aws2_s3/endpoint.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/span_names.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -50,8 +50,8 @@ class BucketEndpoint final : public Endpoint,
   }
   bool has_subscriber() const override { return config_.flag("deleteAfterRead"); }
 
-  Conduct conduct() const override {
-    Conduct out;
+  DeliverySemantics semantics() const override {
+    DeliverySemantics out;
     out.effect = is("putObject") || is("copyObject") || is("deleteObject") ? SendEffect::repeatable
                                                                            : SendEffect::none;
     // Such a key differs in each attempt.

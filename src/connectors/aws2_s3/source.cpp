@@ -13,7 +13,6 @@
 #include "machines/backoff.hpp"
 #include "rt/run_all.hpp"
 #include "spi/redelivering.hpp"
-#include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::s3 {
@@ -53,7 +52,7 @@ struct Handled {
   std::optional<Error> failure = {};
 };
 
-class Source final : public Consumer, public ReportsReads, public Redelivering {
+class Source final : public Consumer, public Redelivering {
  public:
   Source(SourceOptions options, const Shard& shard)
       : o_(std::move(options)),
@@ -62,8 +61,11 @@ class Source final : public Consumer, public ReportsReads, public Redelivering {
         failures_(shard.clock, shard.rng) {}
 
   ConsumerTraits traits() const override {
-    if (!o_.polling.scheduled) return {};
-    return {.poll_max = kBatchMax, .unsettled_max = kUnsettledMax, .overtakes = true};
+    if (!o_.polling.scheduled) return {.reports_reads = true};
+    return {.poll_max = kBatchMax,
+            .unsettled_max = kUnsettledMax,
+            .overtakes = true,
+            .reports_reads = true};
   }
   std::string name_of(const Exchange& exchange) const override {
     const auto taken = taken_.find(exchange.delivery);

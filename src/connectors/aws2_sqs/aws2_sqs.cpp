@@ -4,7 +4,6 @@
 #include "connectors/aws2_sqs/sns.hpp"
 #include "connectors/aws2_sqs/source.hpp"
 #include "connectors/aws2_sqs/target.hpp"
-#include "spi/attempt_header.hpp"
 #include "spi/endpoint_support.hpp"
 
 namespace drom {
@@ -134,7 +133,7 @@ class QueueEndpoint final : public AwsEndpoint {
  public:
   using AwsEndpoint::AwsEndpoint;
 
-  Conduct conduct() const override {
+  DeliverySemantics semantics() const override {
     return {.in_order = address_.is_fifo(),
             .channel = uri(),
             .key_header = kKeyHeader,
@@ -250,11 +249,11 @@ Result<std::unique_ptr<Endpoint>> make_queue_endpoint(const Config& config, Buil
 }  // namespace sqs
 
 void register_aws2_sqs_connector(Registry& registry) {
-  registry.bind("aws2-sqs", std::make_shared<AttemptHeader>(AttemptHeader{sqs::kCountHeader, 1}));
   ComponentInfo info{"aws2-sqs", sqs::queue_spec, sqs::make_queue_endpoint};
   info.steering = {{"CamelAwsSqsOperation", "write operation at the endpoint"}};
   info.message_id_headers = {sqs::kMessageIdHeader};
   info.stubbed_by_star = true;
+  info.attempts = {sqs::kCountHeader, 1};
   registry.add(std::move(info));
   registry.add(sqs::sns_component());
 }

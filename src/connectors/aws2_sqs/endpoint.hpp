@@ -3,7 +3,7 @@
 
 #include "connectors/aws2_sqs/destination.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/span_names.hpp"
 
 namespace drom::sqs {

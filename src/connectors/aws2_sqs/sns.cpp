@@ -263,7 +263,7 @@ class TopicEndpoint final : public AwsEndpoint {
  public:
   using AwsEndpoint::AwsEndpoint;
 
-  Conduct conduct() const override {
+  DeliverySemantics semantics() const override {
     return {.channel = uri(),
             .key = config_.expression("messageKey"),
             .obeyed_headers = {"CamelAwsSns"}};

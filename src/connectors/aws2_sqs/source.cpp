@@ -13,7 +13,7 @@
 #include "net/aws/long_poll.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/header_types.hpp"
-#include "spi/holders.hpp"
+#include "spi/load/holders.hpp"
 
 namespace drom::sqs {
 namespace {

@@ -7,7 +7,7 @@
 #include "drom/base/json.hpp"
 #include "model/spare_headers.hpp"
 #include "spi/call_id.hpp"
-#include "spi/send_targets.hpp"
+#include "spi/load/send_targets.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::sqs {

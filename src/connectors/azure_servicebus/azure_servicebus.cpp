@@ -2,11 +2,9 @@
 #include "connectors/azure_servicebus/options.hpp"
 #include "credentials/login.hpp"
 #include "net/stream/tls.hpp"
-#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/list_items.hpp"
 #include "spi/span_names.hpp"
 #include "spi/steering.hpp"
 #include "spi/with_call_ids.hpp"
@@ -257,8 +255,9 @@ class ServiceBusEndpoint final : public Endpoint,
   std::string uri() const override { return options_.uri; }
   std::string source() const override { return std::string(kScheme) + ":" + source_path(); }
   std::string stable_name() const override { return source(); }
-  Conduct conduct() const override {
-    return {.source = options_.deletes ? Conduct::Source::forgets : Conduct::Source::redelivers,
+  DeliverySemantics semantics() const override {
+    return {.source = options_.deletes ? DeliverySemantics::Source::forgets
+                                       : DeliverySemantics::Source::redelivers,
             .in_order = options_.sessions,
             .channel = options_.sub_queue ? "" : uri(),
             .id_header = "amqp.servicebus.messageId",
@@ -340,12 +339,11 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 }  // namespace servicebus
 
 void register_azure_servicebus_connector(Registry& registry) {
-  registry.bind("azure-servicebus",
-                std::make_shared<AttemptHeader>(AttemptHeader{"amqp.servicebus.deliveryCount"}));
   ComponentInfo info{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint};
   info.message_id_headers = {"amqp.servicebus.messageId", "amqp.servicebus.sequenceNumber"};
   info.cure = {"messageId", "${header[amqp.servicebus.messageId]}", {"serviceBusReceiveMode"}};
-  note_sends_list_items(registry, info);
+  info.sends_list_items = true;
+  info.attempts = {"amqp.servicebus.deliveryCount"};
   registry.add(std::move(info));
 }
 

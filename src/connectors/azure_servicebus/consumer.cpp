@@ -1,17 +1,14 @@
 // Receives under peek-lock. A lock's time runs from the moment of delivery, so the service gets
 // credit only for what the route asks for, and for prefetchCount.
 #include <boost/asio/io_context.hpp>
-#include <set>
 
 #include "base/utf8.hpp"
+#include "broker/source.hpp"
 #include "config/secrets.hpp"
 #include "connectors/azure_servicebus/locks.hpp"
 #include "connectors/azure_servicebus/message.hpp"
-#include "machines/retry_backlog.hpp"
 #include "rt/outside.hpp"
-#include "spi/capabilities.hpp"
 #include "spi/dead_letter.hpp"
-#include "spi/source_group.hpp"
 
 namespace drom::servicebus {
 namespace {
@@ -38,7 +35,7 @@ constexpr milliseconds kCloseTime{5000};
 constexpr milliseconds kCloseStep{5};
 
 // The service adds the further entries of the condition to the properties of the message.
-State dead_letter(const Error& error, const DeadLetterNote& note) {
+State dead_letter_state(const Error& error, const DeadLetterNote& note) {
   const auto fit = [](const std::string& text) {
     std::string out = mask_secrets(text.substr(0, 2 * kReasonMax)).substr(0, kReasonMax);
     return Data::string(out.substr(0, find_invalid_utf8(out)));
@@ -60,7 +57,7 @@ State abandoned() { return {.kind = Kind::modified, .failed = true}; }
 State released() { return {.kind = Kind::released}; }
 
 // The service has the limit of deliveries.
-RetryRules rules_of(const Options& options) {
+RetryRules retry_rules(const Options& options) {
   return {.attempts_max = options.dead_letters ? 1 : 0,
           .backoff = {options.requeue_delay, 2, kHoldMax, 0},
           .repeats_permanent = true};
@@ -127,127 +124,134 @@ async<> accept_sessions(std::shared_ptr<Locks> locks, std::shared_ptr<Client> cl
   locks->changed.ring_all();
 }
 
-class ServiceBusConsumer final : public Consumer, public HoldAware {
- public:
-  ServiceBusConsumer(const std::shared_ptr<Site>& site, std::string_view route)
-      : route_(route),
-        locks_(std::make_shared<Locks>(site)),
-        site_(*site),
-        options_(site->options),
-        clock_(*site->clock),
-        tasks_(site->shard.io, clock_, site->shard.log),
-        backlog_(rules_of(options_)) {
-    locks_->on_tick = [this] {
-      collect();
-      keep_locks();
-    };
-  }
-  ~ServiceBusConsumer() override {
-    if (client_) client_->abort();
-    locks_->changed.ring_all();
-  }
+// A message without an outcome, kept where the route cannot change it.
+struct Kept final : broker::Delivery {
+  uint64_t lock = 0;  // its id in Locks; 0 once it has an outcome
+  Message message;
+  bool running = false;
+};
 
-  ConsumerTraits traits() const override {
-    ConsumerTraits out;
-    out.keyed = options_.sessions;
-    out.overtakes = !options_.deletes && !out.keyed;
-    out.in_flight_max = options_.concurrent * (out.keyed ? options_.prefetch + 1 : 1);
-    out.poll_max = std::max(options_.concurrent, std::min(options_.prefetch, kPollMax));
-    out.window = options_.concurrent + options_.prefetch;
-    if (!options_.deletes)
-      out.unsettled_max =
-          out.keyed ? options_.prefetch : std::max(options_.prefetch, kUnsettledMax);
-    return out;
-  }
+class LockSubscription final : public broker::Subscription {
+ public:
+  LockSubscription(std::shared_ptr<Locks> locks, std::string route)
+      : route_(std::move(route)), locks_(std::move(locks)) {}
 
   async<Result<void>> open() override {
-    stopped_ = opened_ = false;
-    end_ = std::make_shared<std::optional<Error>>();
-    client_ = std::make_shared<Client>(locks_->site);
     Result<void> connected = co_await client_->open();
     if (!connected) co_return connected;
     Result<void> added = co_await add_feed(locks_, client_, kFirstSessionWait);
     if (!added) co_return added;
     opened_ = true;
+    locks_->on_tick = [this] {
+      collect();
+      keep_locks();
+    };
     tasks_.spawn(kScheme, locks_->renew(locks_, client_));
     tasks_.spawn(kScheme, locks_->confirm(locks_, client_));
     if (options_.sessions) tasks_.spawn(kScheme, accept_sessions(locks_, client_, end_));
     co_return added;
   }
 
-  async<Result<Batch>> poll(size_t max) override {
+  async<Result<broker::Deliveries>> fetch(size_t /*max*/) override {
     while (!stopped_) {
       collect();
-      if (std::optional<Error> error = failure()) {
-        if (was_idle(*error)) {
-          const Result<void> added = co_await add_feed(locks_, client_, kSessionWait);
-          if (added) {
-            locks_->feeds.erase(locks_->feeds.begin());
-            continue;
-          }
-        }
-        error->kind = ErrorKind::not_connected;
-        co_return *error;
+      if (!arrived_.empty()) co_return std::exchange(arrived_, broker::Deliveries());
+      if (const std::optional<Error> error = failure()) {
+        if (!was_idle(*error)) co_return *error;
+        const Result<void> added = co_await add_feed(locks_, client_, kSessionWait);
+        if (!added || closed_) co_return *error;
+        locks_->feeds.erase(locks_->feeds.begin());
+        continue;
       }
-      const SteadyTime now = clock_.steady();
-      const size_t allowed = std::min(max, backlog_.allowed(now));
-      if (allowed > 0) give_credit(allowed);
-      Batch batch = take(allowed, now);
-      if (!batch.empty()) co_return batch;
-      const Counted waiting(Outside::of(site_.shard.io).news);
-      const milliseconds limit = backlog_.until_due(now);
-      co_await locks_->changed.wait(clock_, limit);
+      pace();
+      co_await locks_->changed.wait(clock_, milliseconds::max());
     }
-    co_return Batch();
+    co_return broker::Deliveries();
   }
 
-  bool wants(const Exchange& exchange) const override {
-    const uint64_t id = exchange.delivery;
-    if (deleted_.contains(id)) return true;
-    if (backlog_.blocks(exchange.sequence, clock_.steady())) return false;
-    if (stopped_ || !may_start(locks_->at(id))) return false;
+  void pace() override {
+    const broker::Demand now = demand();
+    const size_t parked = locks_->settling() + now.repeats;
+    if (now.asked == 0 ||
+        (!options_.sessions && parked >= kSettlingMax + options_.prefetch + now.beside_prefetch))
+      return;
+    for (const std::shared_ptr<Feed>& feed : locks_->feeds) {
+      const size_t wanted =
+          options_.prefetch + (feed->session ? 1 : std::min(now.asked, options_.concurrent));
+      const size_t have =
+          feed->link->credit() + (feed->session ? feed->held : now.fresh + arrived_.size());
+      if (have < wanted && !feed->ending) feed->link->flow(wanted - have);
+    }
+  }
+
+  bool admit(broker::Delivery& delivery) override {
+    auto& kept = static_cast<Kept&>(delivery);
+    kept.running = may_start(locks_->at(kept.lock));
+    if (!kept.running) give_back(kept);
+    return kept.running;
+  }
+
+  bool wants(broker::Delivery& delivery, bool can) override {
+    auto& kept = static_cast<Kept&>(delivery);
+    if (kept.lock == 0) return true;
+    if (!can || stopped_ || !may_start(locks_->at(kept.lock))) return false;
     // The service's own RECEIVE_AND_DELETE would lose what is prefetched at each stop.
-    if (options_.deletes && deleted_.insert(id).second) locks_->settle(id, State());
+    if (options_.deletes) finish(kept, State());
     return true;
   }
 
-  void held(const Exchange& exchange) override {
-    backlog_.left(exchange.delivery);
-    locks_->changed.ring_all();
+  void fill(Exchange& exchange, const broker::DeliveryPtr& delivery) const override {
+    const auto& kept = static_cast<Kept&>(*delivery);
+    exchange.message = kept.message;
+    Headers& headers = exchange.message.headers;
+    if (kept.failures > 0)
+      headers.set(kDeliveryCount, Value(kept.earlier_attempts + kept.failures));
+    exchange.key = headers.text("amqp.servicebus.sessionId");
+    exchange.sequence = kept.key;
   }
 
-  async<Result<void>> settle(std::vector<Receipt> receipts) override {
-    const SteadyTime now = clock_.steady();
-    for (const Receipt& receipt : receipts) {
-      const uint64_t id = receipt.exchange.delivery;
-      Kept& kept = kept_.at(id);
-      kept.running = false;
-      backlog_.left(id);
-      if (receipt.outcome == Outcome::done) backlog_.succeeded(now);
-      if (deleted_.erase(id) > 0)
-        forget(id);
-      else if (receipt.outcome == Outcome::released &&
-               (backlog_.probing() || backlog_.blocks(kept.group, now)))
-        backlog_.put_back(id, kept.group);
-      else if (receipt.outcome == Outcome::released)
-        release(id);
-      else if (receipt.outcome == Outcome::done || options_.deletes)
-        finish(id, State());
-      else
-        fail(id, receipt.exchange.error ? *receipt.exchange.error : Error(), now);
+  void left(broker::Delivery& delivery, Receipt* receipt) override {
+    if (!receipt) return;
+    auto& kept = static_cast<Kept&>(delivery);
+    kept.running = false;
+    if (kept.lock == 0 || (options_.deletes && receipt->outcome == Outcome::failed))
+      receipt->outcome = Outcome::done;
+  }
+
+  bool settles(broker::Delivery& delivery, const Error& error, const Verdict& verdict) override {
+    auto& kept = static_cast<Kept&>(delivery);
+    if (verdict.give_up) {
+      const DeadLetterNote note(
+          error, route_, options_.uri,
+          std::string(kept.message.headers.text("amqp.servicebus.messageId")) + "/" +
+              std::to_string(kept.fingerprint));
+      site_.shard.log.warn(kScheme,
+                           options_.uri + ": a message becomes a dead letter: " + note.reason());
+      finish(kept, dead_letter_state(error, note));
+    } else if (verdict.counts) {
+      // Waiting helps only an error that can pass. A dead letter has no limit of deliveries, and
+      // would circle at full speed.
+      const bool waits = error.retryable() || options_.sub_queue;
+      finish(kept, abandoned(), waits ? verdict.delay : milliseconds(0));
+    } else {
+      locks_->at(kept.lock).feed->stalled = true;
+      locks_->changed.ring_all();
     }
-    locks_->changed.ring_all();
+    return kept.lock == 0;
+  }
+
+  async<Result<void>> acknowledge(const broker::Deliveries& done) override {
+    for (const broker::DeliveryPtr& delivery : done) finish(static_cast<Kept&>(*delivery), State());
     co_return Result<void>();
   }
 
-  void stop() override {
+  void interrupt() override {
     stopped_ = true;
-    if (client_ && !opened_) client_->abort();
+    if (!opened_) client_->abort();
     locks_->changed.ring_all();
   }
 
-  async<> close() override {
-    if (!client_) co_return;
+  async<> disconnect() override {
     const Counted awaited(Outside::of(site_.shard.io).answers);
     *end_ = Error(ErrorKind::cancelled, "closed");
     const SteadyTime end = clock_.steady() + kCloseTime;
@@ -269,15 +273,14 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
     release_waiting();
     locks_->feeds.clear();
   }
+  void close() override {
+    if (std::exchange(closed_, true)) return;
+    locks_->on_tick = [] {};
+    client_->abort();
+    locks_->changed.ring_all();
+  }
 
  private:
-  // A message without an outcome, kept where the route cannot change it.
-  struct Kept {
-    Message message;
-    std::string group;
-    bool running = false;
-  };
-
   std::optional<Error> failure() {
     if (client_->failure()) return site_.judge(*client_->failure());
     if (options_.sessions || locks_->feeds.front()->works()) return *end_;
@@ -288,14 +291,14 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
   bool was_idle(const Error& error) {
     if (options_.sessions || error.type != "amqp:link:detach-forced") return false;
     const SteadyTime now = clock_.steady();
-    return std::exchange(next_idle_, now + kIdleMin) <= now;
+    return std::exchange(locks_->next_idle, now + kIdleMin) <= now;
   }
 
   // Takes what has arrived, and leaves the sessions that are over.
   void collect() {
     for (const std::shared_ptr<Feed>& feed : locks_->feeds)
       while (const std::optional<amqp::Delivery> delivery = feed->link->take())
-        admit(feed, *delivery);
+        keep(feed, *delivery);
     const SteadyTime now = clock_.steady();
     std::erase_if(locks_->feeds, [&](const std::shared_ptr<Feed>& feed) {
       if (!feed->session || (feed->held > 0 && feed->works())) return false;
@@ -308,14 +311,14 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
     });
   }
 
-  void admit(const std::shared_ptr<Feed>& feed, const amqp::Delivery& delivery) {
+  void keep(const std::shared_ptr<Feed>& feed, const amqp::Delivery& delivery) {
     Result<amqp::WireMessage> wire = amqp::decode_message(delivery.bytes);
     if (delivery.oversize) wire = Error(ErrorKind::data, "it has more than 100 MB");
     Held held;
     held.feed = feed;
     held.delivery = delivery.id;
     held.token = lock_token(delivery.tag);
-    held.earlier_deliveries = wire ? wire->delivery_count : 0;
+    const uint32_t earlier = wire ? wire->delivery_count : 0;
     held.lock().renew_until = clock_.steady() + options_.renew_max;
     const Data* const until = wire ? wire->annotations.find("x-opt-locked-until") : nullptr;
     held.own_lock.extend(until ? until->number : 0, site_);
@@ -329,24 +332,17 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
                                         message.error().what);
       if (options_.sub_queue) return locks_->settle(id, abandoned(), kHoldMax);
       return locks_->settle(
-          id, dead_letter(message.error(), {message.error(), route_, options_.uri, {}}));
+          id, dead_letter_state(message.error(), {message.error(), route_, options_.uri, {}}));
     }
-    // The id of a session can be empty.
-    kept_[id] = {std::move(*message), feed->session ? "session " + *feed->session : ""};
-    waiting_.push_back(id);
-  }
-
-  void give_credit(size_t asked) {
-    const size_t parked = locks_->settling() + backlog_.waiting();
-    if (!options_.sessions &&
-        parked >= kSettlingMax + options_.prefetch + backlog_.beside_prefetch())
-      return;
-    for (const std::shared_ptr<Feed>& feed : locks_->feeds) {
-      const size_t wanted =
-          options_.prefetch + (feed->session ? 1 : std::min(asked, options_.concurrent));
-      const size_t have = feed->link->credit() + (feed->session ? feed->held : waiting_.size());
-      if (have < wanted && !feed->ending) feed->link->flow(wanted - have);
-    }
+    auto kept = std::make_shared<Kept>();
+    kept->lock = id;
+    kept->message = std::move(*message);
+    if (feed->session) kept->key = "session " + *feed->session;  // its id can be empty
+    kept->earlier_attempts = earlier;
+    kept->redelivered = earlier > 0;
+    if (const Value* const number = kept->message.headers.find("amqp.servicebus.sequenceNumber"))
+      kept->fingerprint = number->to_int().value_or(0);
+    arrived_.push_back(std::move(kept));
   }
 
   // The time for which a lock is renewed counts from the last call.
@@ -359,116 +355,76 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
 
   // A lock that ends counts as a delivery, so an outage does not use up the time of its renewal.
   void keep_locks() {
-    if (backlog_.failing() == 0) return;
+    const broker::Deliveries all = unsettled();
+    if (std::ranges::none_of(all, &broker::Delivery::failures)) return;
     const SteadyTime until = clock_.steady() + kHoldMax;
-    for (const auto& [id, kept] : kept_) {
-      if (kept.running) continue;
-      Lock& lock = locks_->at(id).lock();
+    for (const broker::DeliveryPtr& delivery : all) {
+      const auto& kept = static_cast<Kept&>(*delivery);
+      if (kept.running || kept.lock == 0) continue;
+      Lock& lock = locks_->at(kept.lock).lock();
       lock.renew_until = std::max(lock.renew_until, until);
     }
   }
 
-  Batch take(size_t max, SteadyTime now) {
-    Batch out;
-    while (out.size() < max) {
-      std::optional<uint64_t> id = backlog_.next(now);
-      if (!id && !waiting_.empty()) {
-        id = waiting_.front();
-        waiting_.pop_front();
-      }
-      if (id)
-        begin(*id, out);
-      else if (!backlog_.rewind())
-        break;
-    }
-    return out;
+  void finish(Kept& kept, State outcome, milliseconds delay = {}) {
+    if (kept.lock == 0) return;
+    locks_->at(kept.lock).feed->stalled = false;
+    locks_->settle(std::exchange(kept.lock, 0), std::move(outcome), delay);
   }
 
-  void begin(uint64_t id, Batch& batch) {
-    if (!may_start(locks_->at(id))) return release(id);
-    Kept& kept = kept_.at(id);
-    if (!backlog_.start(id, kept.group)) return;
-    kept.running = true;
-    Exchange& exchange = batch.emplace_back(kept.message);
-    Headers& headers = exchange.message.headers;
-    if (const int64_t failures = backlog_.failures(id); failures > 0)
-      headers.set(kDeliveryCount, Value(locks_->at(id).earlier_deliveries + failures));
-    exchange.delivery = id;
-    exchange.key = headers.text("amqp.servicebus.sessionId");
-    offer_key(exchange);
-    exchange.sequence = kept.group;
-  }
+  // During a stop the outcome waits for disconnect(), which withdraws the credit first.
+  void give_back(Kept& kept) { finish(kept, released(), stopped_ ? kHoldMax : milliseconds(0)); }
 
-  void fail(uint64_t id, const Error& error, SteadyTime now) {
-    const Held& held = locks_->at(id);
-    const Kept& kept = kept_.at(id);
-    const Value* const number = kept.message.headers.find("amqp.servicebus.sequenceNumber");
-    const RetryBacklog::Delivery delivery{id, held.earlier_deliveries, held.earlier_deliveries > 0,
-                                          number ? number->to_int().value_or(0) : 0};
-    const Verdict verdict = backlog_.failed(delivery, error, now, site_.shard.rng.next());
-    if (verdict.give_up) {
-      const DeadLetterNote note(
-          error, route_, options_.uri,
-          std::string(kept.message.headers.text("amqp.servicebus.messageId")) + "/" +
-              std::to_string(number ? number->to_int().value_or(0) : 0));
-      site_.shard.log.warn(kScheme,
-                           options_.uri + ": a message becomes a dead letter: " + note.reason());
-      return finish(id, dead_letter(error, note));
-    }
-    if (!verdict.counts) {
-      held.feed->stalled = true;
-      return backlog_.retry(id, kept.group, now + verdict.delay);
-    }
-    backlog_.returned(id);
-    // Waiting helps only an error that can pass. A dead letter has no limit of deliveries, and would
-    // circle at full speed.
-    const bool waits = error.retryable() || options_.sub_queue;
-    finish(id, abandoned(), waits ? verdict.delay : milliseconds(0));
-  }
-
-  void forget(uint64_t id) { backlog_.settled(id, kept_.extract(id).mapped().group); }
-
-  void finish(uint64_t id, State outcome, milliseconds delay = {}) {
-    forget(id);
-    locks_->at(id).feed->stalled = false;
-    locks_->settle(id, std::move(outcome), delay);
-  }
-
-  // During a stop the outcome waits for close(), which withdraws the credit first.
-  void release(uint64_t id) { finish(id, released(), stopped_ ? kHoldMax : milliseconds(0)); }
-
+  // In the order of their arrival.
   void release_waiting() {
-    for (auto at = kept_.begin(); at != kept_.end();) {
-      const auto& [id, kept] = *at++;
-      if (!kept.running) release(id);
-    }
-    waiting_.clear();
-    backlog_.clear();
+    broker::Deliveries all = unsettled();
+    all.insert(all.end(), arrived_.begin(), arrived_.end());
+    std::ranges::sort(all, {}, [](const auto& one) { return static_cast<Kept&>(*one).lock; });
+    for (const broker::DeliveryPtr& delivery : all) give_back(static_cast<Kept&>(*delivery));
     locks_->flush();
   }
 
   std::string route_;
   std::shared_ptr<Locks> locks_;
-  Site& site_;
-  const Options& options_;
-  Clock& clock_;
-  TaskGroup tasks_;
-  std::shared_ptr<Client> client_;
-  std::shared_ptr<std::optional<Error>> end_;  // why no more sessions are accepted
-  std::map<uint64_t, Kept> kept_;
-  std::deque<uint64_t> waiting_;  // those that are new
-  RetryBacklog backlog_;
-  mutable std::set<uint64_t> deleted_;  // completed at their start, and still running
-  SteadyTime next_idle_{};
+  Site& site_ = *locks_->site;
+  const Options& options_ = site_.options;
+  Clock& clock_ = *site_.clock;
+  TaskGroup tasks_{site_.shard.io, clock_, site_.shard.log};
+  std::shared_ptr<Client> client_ = std::make_shared<Client>(locks_->site);
+  // Why no more sessions are accepted.
+  std::shared_ptr<std::optional<Error>> end_ = std::make_shared<std::optional<Error>>();
+  broker::Deliveries arrived_;  // until the next fetch()
   bool opened_ = false;
   bool stopped_ = false;
+  bool closed_ = false;
 };
+
+ConsumerTraits traits_of(const Options& options) {
+  ConsumerTraits out;
+  out.keyed = options.sessions;
+  out.overtakes = !options.deletes && !out.keyed;
+  out.in_flight_max = options.concurrent * (out.keyed ? options.prefetch + 1 : 1);
+  out.poll_max = std::max(options.concurrent, std::min(options.prefetch, kPollMax));
+  out.window = options.concurrent + options.prefetch;
+  if (!options.deletes)
+    out.unsettled_max = out.keyed ? options.prefetch : std::max(options.prefetch, kUnsettledMax);
+  return out;
+}
 
 }  // namespace
 
 std::unique_ptr<Consumer> make_consumer(Options options, BuildContext& context) {
-  return std::make_unique<ServiceBusConsumer>(std::make_shared<Site>(std::move(options), context),
-                                              context.route_id());
+  broker::SourceParts parts;
+  parts.system = kScheme;
+  parts.uri = options.uri;
+  parts.features.own_flow = true;
+  parts.state->rules = retry_rules(options);
+  parts.traits = traits_of(options);
+  const auto locks = std::make_shared<Locks>(std::make_shared<Site>(std::move(options), context));
+  parts.subscribe = [locks, route = std::string(context.route_id())] {
+    return std::make_unique<LockSubscription>(locks, route);
+  };
+  return broker::make_source(std::move(parts), context);
 }
 
 }  // namespace drom::servicebus

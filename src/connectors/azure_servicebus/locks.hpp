@@ -42,7 +42,6 @@ struct Held {
   std::shared_ptr<Feed> feed;
   uint64_t delivery = 0;
   amqp::Data token;
-  uint32_t earlier_deliveries = 0;
   Lock own_lock;
   amqp::State outcome;
   amqp::Ticket ticket;
@@ -70,6 +69,7 @@ class Locks {
   std::vector<std::shared_ptr<Feed>> feeds;
   WaitList changed;
   std::function<void()> on_tick;  // called regularly while a lock is held
+  SteadyTime next_idle{};         // until then the service has no reason to close an idle link
 
  private:
   void state(uint64_t id);

@@ -1,5 +1,4 @@
 // Bean: a registered C++ function as an endpoint.
-#include "spi/conduct.hpp"
 #include "spi/endpoint_support.hpp"
 
 namespace drom {
@@ -66,8 +65,8 @@ Result<std::unique_ptr<Endpoint>> make_bean(const Config& config, BuildContext& 
 }  // namespace
 
 void register_bean_connector(Registry& registry) {
-  declare_local(registry, "bean");
-  registry.add(ComponentInfo{.scheme = "bean", .spec = bean_spec, .make = make_bean});
+  registry.add(
+      ComponentInfo{.scheme = "bean", .spec = bean_spec, .make = make_bean, .local = true});
   registry.allow_copies(PartKind::component, "bean");
 }
 

@@ -3,9 +3,8 @@
 #include <array>
 
 #include "observe/counters.hpp"
-#include "spi/conduct.hpp"
+#include "spi/operate/route_control.hpp"
 #include "spi/placement.hpp"
-#include "spi/route_control.hpp"
 
 namespace drom {
 namespace {
@@ -207,9 +206,8 @@ Result<std::unique_ptr<Endpoint>> make_controlbus(const Config& config, BuildCon
 }  // namespace
 
 void register_controlbus_connector(Registry& registry) {
-  declare_local(registry, "controlbus");
-  registry.add(
-      ComponentInfo{.scheme = "controlbus", .spec = controlbus_spec, .make = make_controlbus});
+  registry.add(ComponentInfo{
+      .scheme = "controlbus", .spec = controlbus_spec, .make = make_controlbus, .local = true});
 }
 
 }  // namespace drom

@@ -4,7 +4,6 @@
 #include "rt/periodic_task.hpp"
 #include "rt/task_group.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/reports_reads.hpp"
 
 namespace drom::cron {
 namespace {
@@ -17,7 +16,7 @@ constexpr milliseconds kWaitMax = std::chrono::minutes(1);
 constexpr milliseconds kLateMax = std::chrono::minutes(1);
 constexpr milliseconds kRenewalGrace{250};
 
-class CronConsumer final : public Consumer, public ReportsReads {
+class CronConsumer final : public Consumer {
  public:
   CronConsumer(Trigger trigger, Shard shard)
       : t_(std::move(trigger)),
@@ -28,6 +27,7 @@ class CronConsumer final : public Consumer, public ReportsReads {
     if (t_.database) record_.emplace(*t_.database, t_.uri, s_.rng.uuid());
   }
 
+  ConsumerTraits traits() const override { return {.reports_reads = true}; }
   async<Result<void>> open() override {
     stopped_ = false;
     runs_ = 0;

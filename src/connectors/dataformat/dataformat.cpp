@@ -1,6 +1,5 @@
 // dataformat: the steps marshal and unmarshal as an endpoint.
 #include "codec/validator.hpp"
-#include "spi/conduct.hpp"
 #include "spi/fetching_format.hpp"
 #include "spi/named_format.hpp"
 
@@ -99,9 +98,8 @@ Result<std::unique_ptr<Endpoint>> make_dataformat(const Config& config, BuildCon
 }  // namespace
 
 void register_dataformat_connector(Registry& registry) {
-  declare_local(registry, "dataformat");
-  registry.add(
-      ComponentInfo{.scheme = "dataformat", .spec = dataformat_spec, .make = make_dataformat});
+  registry.add(ComponentInfo{
+      .scheme = "dataformat", .spec = dataformat_spec, .make = make_dataformat, .local = true});
   registry.allow_copies(PartKind::component, "dataformat");
 }
 

@@ -3,7 +3,6 @@
 #include "durable/stores.hpp"
 #include "spi/arrival.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
 #include "spi/route_graph.hpp"
 
 namespace drom {
@@ -128,10 +127,10 @@ ConfigSpec letters_spec() {
 }  // namespace dead_letters
 
 void register_dead_letters_connector(Registry& registry) {
-  declare_local(registry, "dead-letters");
   registry.add(ComponentInfo{.scheme = "dead-letters",
                              .spec = dead_letters::letters_spec,
-                             .make = dead_letters::make_endpoint});
+                             .make = dead_letters::make_endpoint,
+                             .local = true});
   registry.allow_copies(PartKind::component, "dead-letters");
 }
 

@@ -4,7 +4,7 @@
 #include "durable/queue_consumer.hpp"
 #include "durable/shown_form.hpp"
 #include "spi/arrival.hpp"
-#include "spi/route_control.hpp"
+#include "spi/operate/route_control.hpp"
 #include "spi/route_graph.hpp"
 
 namespace drom::dead_letters {

@@ -6,8 +6,8 @@
 #include "machines/group_ledger.hpp"
 #include "spi/arrival.hpp"
 #include "spi/call_id.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/dead_letter.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/trace_context.hpp"
 

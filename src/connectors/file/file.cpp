@@ -6,9 +6,8 @@
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
-#include "spi/conduct.hpp"
-#include "spi/rehearsal.hpp"
 #include "spi/route_graph.hpp"
+#include "spi/test_doubles.hpp"
 
 namespace drom {
 namespace {
@@ -66,12 +65,12 @@ class FileEndpoint final : public Endpoint, public Examined, public OnDemand {
   BuildContext& context_;
 };
 
-void relocate(file::ConsumerOptions& source, file::ProducerOptions& target, Rehearsal& rehearsal) {
+void relocate(file::ConsumerOptions& source, file::ProducerOptions& target, TestDoubles& doubles) {
   const std::filesystem::path written = source.path;
-  source.path = target.path = rehearsal.path(written);
+  source.path = target.path = doubles.path(written);
   if (source.path == written) return;
   const auto move = [&](file::Target& to) {
-    if (!to.elsewhere().empty()) to.move_to(rehearsal.path(written / to.elsewhere()));
+    if (!to.elsewhere().empty()) to.move_to(doubles.path(written / to.elsewhere()));
   };
   move(source.move);
   for (auto* const other : {&source.move_failed, &source.pre_move, &target.move_existing})
@@ -83,8 +82,8 @@ Result<std::unique_ptr<Endpoint>> make_file(const Config& config, BuildContext& 
   if (!consumer) return consumer.error();
   Result<file::ProducerOptions> producer = file::producer_options(config);
   if (!producer) return producer.error();
-  if (Rehearsal* const rehearsal = Rehearsal::of(context))
-    relocate(*consumer, *producer, *rehearsal);
+  if (TestDoubles* const doubles = TestDoubles::of(context))
+    relocate(*consumer, *producer, *doubles);
   const auto make_lanes = [&context] { return std::make_shared<file::Lanes>(context.io()); };
   std::shared_ptr<Lane> lane = context.shared<file::Lanes>(make_lanes).lane(consumer->path);
   const file::Services services{context.shard(), *lane};
@@ -97,7 +96,6 @@ Result<std::unique_ptr<Endpoint>> make_file(const Config& config, BuildContext& 
 }  // namespace
 
 void register_file_connector(Registry& registry) {
-  declare_local(registry, "file");
   registry.add(file::claim_store_bean());
   ComponentInfo info;
   info.scheme = "file";
@@ -105,6 +103,7 @@ void register_file_connector(Registry& registry) {
   info.make = make_file;
   info.message_id_headers = {"CamelFileNameConsumed", "CamelFileLastModified"};
   info.cure = {.id_option = "fileName", .risky_options = {"fileExist"}};
+  info.local = true;
   registry.add(std::move(info));
 }
 

@@ -6,7 +6,7 @@
 #include "connectors/file/file_endpoint.hpp"
 #include "rt/files/file_source.hpp"
 #include "spi/claim_store.hpp"
-#include "spi/rehearsal.hpp"
+#include "spi/test_doubles.hpp"
 
 namespace drom::file {
 namespace {

@@ -1,7 +1,7 @@
 #include "connectors/grpc/ends.hpp"
 #include "connectors/grpc/served_call.hpp"
 #include "connectors/grpc/server.hpp"
-#include "spi/observed_producer.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom::grpc {
 namespace {
@@ -78,8 +78,9 @@ class GrpcConsumer final : public Consumer {
   uint64_t deliveries_ = 0;
 };
 
-class ReplyProducer final : public Producer, public AnswersCaller {
+class ReplyProducer final : public Producer, public HasSendTraits {
  public:
+  SendTraits send_traits() const override { return {.answers_caller = true}; }
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
       const std::shared_ptr<Caller> caller = attached<Caller>(exchange);

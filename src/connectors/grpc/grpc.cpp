@@ -3,7 +3,7 @@
 #include "connectors/grpc/ends.hpp"
 #include "connectors/grpc/status.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/span_names.hpp"
 
@@ -21,7 +21,9 @@ class GrpcEndpoint final : public Endpoint,
       : context_(context), config_(std::move(config)), options_(std::move(options)) {}
 
   std::string uri() const override { return options_.uri; }
-  Conduct conduct() const override { return {.source = Conduct::Source::caller}; }
+  DeliverySemantics semantics() const override {
+    return {.source = DeliverySemantics::Source::caller};
+  }
   std::string stable_name() const override {
     return "grpc:" + options_.service.name() +
            (config_.has("method") ? "/" + config_.text("method") : "");

@@ -7,7 +7,7 @@
 #include "connectors/grpc/mapping.hpp"
 #include "rt/outside.hpp"
 #include "rt/wait_list.hpp"
-#include "spi/recall.hpp"
+#include "spi/attachments/recall.hpp"
 
 namespace drom::grpc {
 

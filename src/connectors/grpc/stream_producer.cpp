@@ -6,7 +6,7 @@
 #include "connectors/grpc/ends.hpp"
 #include "connectors/grpc/served_call.hpp"
 #include "model/header_nature.hpp"
-#include "spi/holders.hpp"
+#include "spi/load/holders.hpp"
 
 namespace drom::grpc {
 namespace {

@@ -16,8 +16,8 @@
 #include "rt/files/file_source.hpp"
 #include "spi/call_record.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/placement.hpp"
 #include "spi/steering.hpp"
 
@@ -67,8 +67,7 @@ class HttpProducer final : public Producer,
                            public BoundedCall,
                            public Receiver,
                            public KeptForm,
-                           public DeliveryAware,
-                           public Foreseeing {
+                           public HasSendTraits {
  public:
   HttpProducer(std::shared_ptr<HttpClient> client, std::shared_ptr<Lane> lane,
                ProducerOptions options, BuildContext& context)
@@ -103,14 +102,16 @@ class HttpProducer final : public Producer,
     const Result<Outgoing> out = begin_request(options_, exchange, scope);
     return out && can_repeat(options_, *out, exchange.message.headers);
   }
-  Result<Foreseen> foresee(const Exchange& exchange, Scope& scope) const override {
-    return foresee_request(options_, exchange, scope, *this);
+  std::optional<Result<SendPreview>> preview(const Exchange& exchange,
+                                             Scope& scope) const override {
+    return preview_request(options_, exchange, scope, *this);
   }
   void prepare_to_keep(Message& message) const override { keep_steering(message.headers); }
-  bool leaves_body() const override {
-    return options_.method.empty() && options_.url.path.find('?') != std::string::npos &&
-           !options_.get_with_body && !options_.bridge && !options_.multipart &&
-           options_.upload_directory.empty();
+  SendTraits send_traits() const override {
+    const bool gets = options_.method.empty() && options_.url.path.find('?') != std::string::npos &&
+                      !options_.get_with_body && !options_.bridge && !options_.multipart &&
+                      options_.upload_directory.empty();
+    return {.delivery_aware = true, .leaves_body = gets};
   }
   std::string service() const override { return options_.client.target.place(); }
 
@@ -427,7 +428,7 @@ class HttpEndpoint final : public Endpoint, public Modelled, public Examined, pu
   HttpEndpoint(BuildContext& context, ProducerOptions options)
       : context_(context), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
-  Conduct conduct() const override { return {.answers_with_status = true}; }
+  DeliverySemantics semantics() const override { return {.answers_with_status = true}; }
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);
@@ -481,12 +482,12 @@ void register_http_connector(Registry& registry) {
       {"CamelHttpUri", kTarget, true},
       {"CamelHttpPath", kTarget, true},
       {"CamelHttpQuery", kTarget, true}};
+  info.leaves_body = http::leaves_body_with;
   registry.add(std::move(info));
   registry.bind("CamelHttpMethod",
                 std::make_shared<ObeysConstant>(ObeysConstant{
                     http::kWrittenMethod,
                     {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE"}}));
-  registry.bind("http", std::make_shared<LeavesBody>(LeavesBody{http::leaves_body_with}));
   registry.allow_copies(PartKind::component, "http");
 }
 

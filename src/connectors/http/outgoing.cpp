@@ -8,8 +8,8 @@
 #include "net/http/wire/content_coding.hpp"
 #include "net/http/wire/header_rules.hpp"
 #include "net/http/wire/multipart.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/trace_context.hpp"
 
 namespace drom::http {
@@ -230,12 +230,12 @@ void name_call(const Exchange& exchange, const Scope& scope, const Receiver& to,
       idempotency_key(exchange, scope, to);
 }
 
-Result<Foreseen> foresee_request(const ProducerOptions& options, const Exchange& exchange,
-                                 Scope& scope, const Receiver& to) {
+Result<SendPreview> preview_request(const ProducerOptions& options, const Exchange& exchange,
+                                    Scope& scope, const Receiver& to) {
   Result<Outgoing> out = begin_request(options, exchange, scope);
   if (!out) return std::move(out.error());
   name_call(exchange, scope, to, *out);
-  Foreseen seen{.operation = out->method + " " + out->path, .content_type = out->content_type};
+  SendPreview seen{.operation = out->method + " " + out->path, .content_type = out->content_type};
   const Headers::Entry* const type = sent_header(exchange.message.headers, "Content-Type");
   if (type && !out->own_type && !options.skip_request_headers)
     seen.content_type = type->second.to_text();

@@ -10,7 +10,7 @@
 #include "drom/model/exchange.hpp"
 #include "drom/spi/scope.hpp"
 #include "spi/call_id.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 
 namespace drom::http {
 
@@ -43,9 +43,9 @@ Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& e
                                Scope& scope);
 // Gives a request that is about to be sent the ids of its call.
 void name_call(const Exchange& exchange, const Scope& scope, const Receiver& to, Outgoing& out);
-// As Foreseeing::foresee().
-Result<Foreseen> foresee_request(const ProducerOptions& options, const Exchange& exchange,
-                                 Scope& scope, const Receiver& to);
+// As Receiver::preview().
+Result<SendPreview> preview_request(const ProducerOptions& options, const Exchange& exchange,
+                                    Scope& scope, const Receiver& to);
 // As RemoteCall::repeatable().
 bool can_repeat(const ProducerOptions& options, const Outgoing& out, const Headers& headers);
 // `out` outlives the request. `authorization` is the value of the header; empty: none. Headers that

@@ -7,7 +7,7 @@
 #include "credentials/oauth.hpp"
 #include "drom/model/headers.hpp"
 #include "net/http/wire/http_text.hpp"
-#include "spi/failed_beans.hpp"
+#include "spi/load/failed_beans.hpp"
 
 namespace drom::http {
 namespace {

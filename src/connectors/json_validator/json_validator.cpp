@@ -3,7 +3,6 @@
 #include "codec/validator.hpp"
 #include "drom/base/json.hpp"
 #include "model/body_text.hpp"
-#include "spi/conduct.hpp"
 
 namespace drom {
 namespace {
@@ -67,11 +66,11 @@ Result<std::unique_ptr<Endpoint>> make_json_validator(const Config& config, Buil
 }  // namespace
 
 void register_json_validator_connector(Registry& registry) {
-  declare_local(registry, "json-validator");
   registry.add(ComponentInfo{.scheme = "json-validator",
                              .spec = json_validator_spec,
                              .make = make_json_validator,
-                             .path_is_code = true});
+                             .path_is_code = true,
+                             .local = true});
   registry.allow_copies(PartKind::component, "json-validator");
 }
 

@@ -9,8 +9,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
-#include "spi/list_items.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/placement.hpp"
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
@@ -75,7 +74,7 @@ class KafkaEndpoint final : public Endpoint,
     const Result<Options> options = read_options(config_, factory_, Role::source);
     return uri_ + "?groupId=" + (options ? options->group : "");
   }
-  Conduct conduct() const override {
+  DeliverySemantics semantics() const override {
     const Result<Options> target = read_options(config_, factory_, Role::target);
     return {.in_order = config_.flag("breakOnFirstError"),
             .lists = config_.flag("batching"),
@@ -263,7 +262,7 @@ void register_kafka_connector(Registry& registry) {
       {"kafka.OVERRIDE_TIMESTAMP", kTime},
       {"CamelKafkaOverrideTimestamp", kTime},
   };
-  note_sends_list_items(registry, info);
+  info.sends_list_items = true;
   registry.add(std::move(info));
   registry.add(BeanInfo{"drom.kafka", kafka::bean_spec, kafka::make_bean, {}});
   registry.add(BeanInfo{

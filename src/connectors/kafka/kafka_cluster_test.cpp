@@ -4,7 +4,7 @@
 #include <librdkafka/rdkafka_mock.h>
 
 #include "connectors/kafka/kafka_group_start.hpp"
-#include "spi/late_send.hpp"
+#include "spi/attachments/late_send.hpp"
 
 namespace drom {
 namespace {

@@ -8,7 +8,6 @@
 #include "connectors/kafka/kafka_serde.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/redelivering.hpp"
-#include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::kafka {
@@ -33,10 +32,7 @@ Fate fate_of(Outcome outcome) {
   return Fate::released;
 }
 
-class KafkaConsumer final : public Consumer,
-                            public HoldAware,
-                            public ReportsReads,
-                            public Redelivering {
+class KafkaConsumer final : public Consumer, public HoldAware, public Redelivering {
  public:
   KafkaConsumer(const Shard& services, const Options& options, ClientSettings settings,
                 std::shared_ptr<Transactions> transactions, SampleBoard& board,
@@ -55,8 +51,7 @@ class KafkaConsumer final : public Consumer,
 
   ConsumerTraits traits() const override {
     const Options options = sized();
-    ConsumerTraits traits;
-    traits.keyed = true;
+    ConsumerTraits traits{.keyed = true, .reports_reads = true};
     // A transaction commits consecutive offsets when its exchange ends.
     if (!transactions_->wanted()) traits.unsettled_max = options.window;
     if (options.batching) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "rt/outside.hpp"
-#include "spi/late_send.hpp"
+#include "spi/attachments/late_send.hpp"
 
 namespace drom::kafka {
 namespace {

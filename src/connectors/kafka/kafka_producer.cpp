@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "connectors/kafka/kafka_endpoint.hpp"
+#include "spi/attachments/late_send.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/kept_form.hpp"
-#include "spi/late_send.hpp"
 
 namespace drom::kafka {
 namespace {

@@ -34,7 +34,7 @@ class Sender {
   void join() { ++users_; }
   async<> leave(milliseconds limit);
   // Each exchange gets the outcome of its delivery reports. A list sends one record per element.
-  // If the caller takes late sends (spi/late_send.hpp), slow reports do not delay the others.
+  // If the caller takes late sends (spi/attachments/late_send.hpp), slow reports do not delay the others.
   async<> send(Batch& batch, const Options& target, const Scope& scope);
   // Waits up to `limit` for in-flight records, then abandons them.
   async<> close(milliseconds limit);

@@ -4,7 +4,7 @@
 #include "connectors/kafka/test/kafka_fixture.hpp"
 #include "observe/samples.hpp"
 #include "rt/run_all.hpp"
-#include "spi/exchange_transactions.hpp"
+#include "spi/attachments/exchange_transactions.hpp"
 
 namespace drom {
 namespace {

@@ -16,7 +16,7 @@
 #include "connectors/kafka/kafka_subscription.hpp"
 #include "connectors/kafka/kafka_transactional_client.hpp"
 #include "rt/task_group.hpp"
-#include "spi/exchange_transactions.hpp"
+#include "spi/attachments/exchange_transactions.hpp"
 
 namespace drom::kafka {
 

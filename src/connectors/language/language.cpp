@@ -5,7 +5,6 @@
 
 #include "config/option_value.hpp"
 #include "config/resource.hpp"
-#include "spi/conduct.hpp"
 #include "spi/endpoint_support.hpp"
 
 namespace drom {
@@ -188,9 +187,11 @@ Result<std::unique_ptr<Endpoint>> make_language(const Config& config, BuildConte
 }  // namespace
 
 void register_language_connector(Registry& registry) {
-  declare_local(registry, "language");
-  registry.add(ComponentInfo{
-      .scheme = "language", .spec = language_spec, .make = make_language, .path_is_code = true});
+  registry.add(ComponentInfo{.scheme = "language",
+                             .spec = language_spec,
+                             .make = make_language,
+                             .path_is_code = true,
+                             .local = true});
   registry.allow_copies(PartKind::component, "language");
 }
 

@@ -1,6 +1,6 @@
 #include "connectors/mock/mock.hpp"
 #include "drom/spi/build_context.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 
 namespace drom {
 namespace {
@@ -33,7 +33,7 @@ class MockEndpoint final : public Endpoint, public Modelled {
  public:
   MockEndpoint(Mock& mock, bool transacted) : mock_(mock), transacted_(transacted) {}
   std::string uri() const override { return "mock:" + mock_.name(); }
-  Conduct conduct() const override { return {}; }
+  DeliverySemantics semantics() const override { return {}; }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return std::unique_ptr<Producer>(std::make_unique<MockProducer>(mock_, transacted_));
   }

@@ -1,8 +1,7 @@
 #include "connectors/nats/jetstream.hpp"
-#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/span_names.hpp"
 
 namespace drom::nats {
@@ -52,13 +51,13 @@ class NatsEndpoint final : public Endpoint,
   bool has_subscriber() const override { return !o_.group.empty(); }
 
   // A stream forgets an id after its duplicate window, so the model drops no repeats.
-  Conduct conduct() const override {
-    Conduct out;
+  DeliverySemantics semantics() const override {
+    DeliverySemantics out;
     // The model knows no wildcards, so a source with one takes all of its stream.
     out.channel = "nats:" + (o_.stream.empty() ? o_.subject : o_.stream);
     if (o_.subject.find_first_of("*>") == std::string::npos) out.subjects = {o_.subject};
     if (!o_.jetstream) {
-      out.source = Conduct::Source::forgets;
+      out.source = DeliverySemantics::Source::forgets;
       out.keeps_sends = false;
       return out;
     }
@@ -113,10 +112,10 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 namespace drom {
 
 void register_nats_connector(Registry& registry) {
-  registry.bind("nats", std::make_shared<AttemptHeader>(AttemptHeader{"nats.deliveryCounter", 1}));
   ComponentInfo info{"nats", nats::endpoint_spec, nats::make_endpoint};
   info.message_id_headers = {"nats.id"};
   info.stubbed_by_star = true;
+  info.attempts = {"nats.deliveryCounter", 1};
   registry.add(std::move(info));
 }
 

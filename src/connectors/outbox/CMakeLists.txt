@@ -1,1 +1,1 @@
-drom_connector(outbox HEADERS outbox. EVENT_ID outbox.eventId)
+drom_connector(outbox HEADERS outbox. EVENT_ID outbox.eventId EVENT_KEY outbox.key)

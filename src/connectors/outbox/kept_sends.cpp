@@ -8,10 +8,10 @@
 #include "spi/call_id.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/kept_form.hpp"
-#include "spi/observed_producer.hpp"
-#include "spi/places.hpp"
-#include "spi/send_targets.hpp"
+#include "spi/load/send_targets.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace/observed_producer.hpp"
+#include "spi/trace/places.hpp"
 #include "sql/send_keeper.hpp"
 
 namespace drom {

@@ -11,13 +11,11 @@
 #include "outbox/relay/standby_wait.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/subscribers.hpp"
-#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
 #include "spi/placement.hpp"
-#include "spi/rehearsal.hpp"
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
+#include "spi/test_doubles.hpp"
 #include "spi/with_call_ids.hpp"
 #include "sql/data_source.hpp"
 
@@ -270,7 +268,7 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
                      (*database)->name() + "' is " +
                      std::string(sql::to_string((*database)->dialect())),
                  "use mode=claim, which works on every database");
-  if (Rehearsal::of(context)) options->standbys_min = 0;  // a scratch database has none
+  if (TestDoubles::of(context)) options->standbys_min = 0;  // a scratch database has none
   if (options->standbys_min > 0 && !replicates)
     return Error(
         ErrorKind::config, "minStandbys needs PostgreSQL",
@@ -289,12 +287,13 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
 }  // namespace
 
 void register_outbox_connector(Registry& registry) {
-  declare_local(registry, "outbox");
-  registry.bind("outbox", std::make_shared<AttemptHeader>(AttemptHeader{"outbox.attempts"}));
   registry.add(ComponentInfo{.scheme = "outbox",
                              .spec = outbox::endpoint_spec,
                              .make = make_outbox,
-                             .cure = {.message_id = "${header[outbox.eventId]}"}});
+                             .cure = {.message_id = "${header[outbox.eventId]}"},
+                             .attempts = {"outbox.attempts"},
+                             .local = true,
+                             .queues = true});
   register_kept_sends(registry);
   registry.allow_copies(PartKind::component, "outbox");
 }

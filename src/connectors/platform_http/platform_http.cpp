@@ -10,7 +10,7 @@
 #include "net/http/server/server.hpp"
 #include "net/http/wire/negotiation.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/placement.hpp"
 #include "spi/step_support.hpp"
 
@@ -239,8 +239,8 @@ class PlatformHttpEndpoint final : public Endpoint,
         options_(std::move(options)) {}
 
   std::string uri() const override { return "platform-http:" + route_.path; }
-  Conduct conduct() const override {
-    return {.source = Conduct::Source::caller,
+  DeliverySemantics semantics() const override {
+    return {.source = DeliverySemantics::Source::caller,
             .keyed_calls = options_.keys != nullptr,
             .status_of = answer_status};
   }

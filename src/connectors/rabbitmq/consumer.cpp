@@ -1,283 +1,242 @@
-#include <unordered_map>
-
+#include "broker/source.hpp"
 #include "connectors/rabbitmq/consumer_link.hpp"
 #include "connectors/rabbitmq/ends.hpp"
-#include "machines/retry_backlog.hpp"
-#include "spi/capabilities.hpp"
-#include "spi/redelivering.hpp"
+#include "machines/crash_verdict.hpp"
 #include "spi/unreadable.hpp"
 
 namespace drom::rabbitmq {
 namespace {
 
 constexpr size_t kPollMax = 64;
-// The bits above the tag identify the connection, because tags restart at 1 on each.
-constexpr int kEpochShift = 48;
-constexpr uint64_t kTagMask = (uint64_t{1} << kEpochShift) - 1;
 // While nothing succeeds, the delay doubles up to this many times.
 constexpr int64_t kRoundsMax = 4;
 constexpr const char* kRedelivered = "rabbitmq.redelivered";
 constexpr const char* kDeliveryCount = "rabbitmq.deliveryCount";
 
-class RabbitConsumer final : public Consumer, public HoldAware, public Redelivering {
+// An unsettled message, kept where the route cannot change it.
+struct Unacked final : broker::Delivery {
+  bool is_redelivered() const {
+    const Value* const flag = wire.message.headers.find(kRedelivered);
+    return flag && *flag == Value(true);
+  }
+  // Only quorum queues count. On a first delivery the header is the sender's.
+  int64_t earlier_deliveries() const {
+    const Value* const count = wire.message.headers.find(kDeliveryCount);
+    return count && is_redelivered() ? count->to_int().value_or(0) : 0;
+  }
+  std::string_view message_id() const { return wire.message.headers.text("rabbitmq.messageId"); }
+
+  rabbitmq::Delivery wire;
+  SteadyTime since;
+  bool returns = false;  // is requeued when it is due
+  std::unique_ptr<Outgoing> reply;
+};
+
+// A classic queue counts no deliveries.
+std::string crash_name(const broker::Delivery& delivery) {
+  const auto& one = static_cast<const Unacked&>(delivery);
+  if (!one.is_redelivered() || one.earlier_deliveries() > 0) return {};
+  return "message '" + std::string(one.message_id()) + "' with the checksum " +
+         std::to_string(static_cast<uint32_t>(message_number(one.wire.message.body.raw())));
+}
+
+bool gives_up(const ConsumerOptions& options) {
+  return options.rejects == Rejects::always ||
+         (options.rejects == Rejects::by_kind && options.has_dead_letters);
+}
+
+// What lasts from one connection to the next.
+struct Queues {
+  Queues(EndpointOptions endpoint, std::shared_ptr<broker::SourceState> kit, BuildContext& context)
+      : options(endpoint.consumer),
+        uri(endpoint.uri),
+        shard(context.shard()),
+        state(std::move(kit)),
+        link(context, std::move(endpoint), [this] { arrived->ring(); }) {}
+
+  ConsumerOptions options;
+  std::string uri;
+  Shard shard;
+  std::shared_ptr<broker::SourceState> state;
+  std::unique_ptr<Alarm> arrived = shard.clock.make_alarm();
+  int64_t failed_in_row = 0;
+  bool received = false;  // only the first message after crashes can be their cause
+  bool warned = false;
+  bool tried = false;  // to connect
+  ConsumerLink link;
+};
+
+class QueueSubscription final : public broker::Subscription {
  public:
-  RabbitConsumer(EndpointOptions options, BuildContext& context)
-      : options_(options.consumer),
-        uri_(options.uri),
-        env_(context.env()),
-        clock_(context.clock()),
-        log_(context.log()),
-        rng_(context.shard().rng),
-        alarm_(clock_.make_alarm()),
-        backlog_(retry_rules(options_)),
-        link_(context, std::move(options), [this] { alarm_->ring(); }) {}
-
-  ConsumerTraits traits() const override {
-    ConsumerTraits traits;
-    traits.in_flight_max = options_.concurrent;
-    traits.window = traits.unsettled_max = options_.prefetch;
-    traits.poll_max = std::max(std::min<size_t>(kPollMax, options_.prefetch), options_.concurrent);
-    traits.overtakes = true;
-    return traits;
-  }
-
-  // A classic queue counts no deliveries.
-  std::string name_of(const Exchange& exchange) const override {
-    const Message& message = exchange.message;
-    if (!is_redelivered(message) ||
-        earlier_deliveries(held_.at(exchange.delivery).delivery.message) > 0)
-      return {};
-    return "message '" + std::string(message.headers.text("rabbitmq.messageId")) +
-           "' with the checksum " +
-           std::to_string(static_cast<uint32_t>(message_number(message.body.raw())));
-  }
-  bool gives_up() const override {
-    return options_.rejects == Rejects::always ||
-           (options_.rejects == Rejects::by_kind && options_.has_dead_letters);
-  }
-  void restarts_were_clean() override { received_ = true; }
+  explicit QueueSubscription(std::shared_ptr<Queues> queues) : q_(std::move(queues)) {}
 
   async<Result<void>> open() override {
-    stopped_ = false;
-    held_.clear();
-    backlog_.clear();
-    epoch_ = (epoch_ + 1) & 0xFFFF;
-    if (!tried_) warn_of_limit();
+    const bool first = !std::exchange(q_->tried, true);
+    if (first && options_.may_drop)
+      warn(
+          "a quorum queue drops what was delivered too often (RabbitMQ from 4.0 on: 20 times, "
+          "restarts included); give it deadLetterExchange and deadLetterQueue, or "
+          "arg.queue.x-delivery-limit=-1");
     opening_ = true;
     Result<void> opened = co_await link_.open();
     opening_ = false;
-    const bool first = !std::exchange(tried_, true);
     if (!opened && first && options_.must_connect) opened.error().kind = ErrorKind::config;
     co_return opened;
   }
 
-  async<Result<Batch>> poll(size_t max) override {
-    while (!stopped_) {
-      const SteadyTime now = clock_.steady();
-      Result<Batch> batch = take(std::min(max, backlog_.allowed(now)), now);
-      if (!batch || !batch->empty()) co_return batch;
-      const milliseconds limit = backlog_.until_due(now);
-      co_await alarm_->wait(limit);
-    }
-    co_return Batch();
-  }
-
-  bool wants(const Exchange&) const override {
-    return !link_.over() && !backlog_.blocks({}, clock_.steady());
-  }
-
-  void held(const Exchange& exchange) override {
-    backlog_.left(exchange.delivery);
-    alarm_->ring();
-  }
-
-  async<Result<void>> settle(std::vector<Receipt> receipts) override {
-    std::vector<Settlement> out;
-    const SteadyTime now = clock_.steady();
-    for (const Receipt& receipt : receipts) {
-      const uint64_t id = receipt.exchange.delivery;
-      // A tag of an earlier connection: the broker has already requeued its message.
-      if (!held_.contains(id)) continue;
-      backlog_.left(id);
-      switch (receipt.outcome) {
-        case Outcome::done:
-          failed_in_row_ = 0;
-          backlog_.succeeded(now);
-          out.push_back(finish(id, Disposition::ack, reply_to(held_.at(id).delivery, receipt)));
-          break;
-        // A requeue would increase its delivery count. At a stop, closing the connection does it.
-        case Outcome::released: backlog_.put_back(id, {}); break;
-        case Outcome::failed:
-          if (rejects(id, receipt.exchange.error ? *receipt.exchange.error : Error(), now))
-            out.push_back(finish(id, Disposition::reject));
-          break;
+  async<Result<broker::Deliveries>> fetch(size_t /*max*/) override {
+    broker::Deliveries out;
+    while (!interrupted_) {
+      Result<std::vector<Delivery>> taken = link_.take();
+      if (!taken) co_return taken.error();
+      const SteadyTime now = q_->shard.clock.steady();
+      for (Delivery& wire : *taken) {
+        auto one = std::make_shared<Unacked>();
+        one->wire = std::move(wire);
+        one->since = now;
+        out.push_back(std::move(one));
       }
+      if (!out.empty()) break;
+      co_await q_->arrived->wait(milliseconds::max());
     }
-    link_.settle(std::move(out));
-    link_.widen(backlog_.beside_prefetch());
-    alarm_->ring();
-    co_return Result<void>();
+    co_return out;
   }
 
-  void stop() override {
-    stopped_ = true;
-    if (opening_) link_.give_up();
-    alarm_->ring();
+  void pace() override { link_.widen(demand().beside_prefetch); }
+
+  bool admit(broker::Delivery& delivery) override {
+    const auto& one = static_cast<Unacked&>(delivery);
+    if (one.returns) link_.settle({{one.wire.tag, Disposition::requeue, {}}});
+    return !one.returns && !link_.over();
   }
+  bool wants(broker::Delivery& /*delivery*/, bool can) override { return can && !link_.over(); }
 
-  async<> close() override { return link_.close(); }
-
- private:
-  // An unsettled message, kept where the route cannot change it.
-  struct Held {
-    Delivery delivery;
-    SteadyTime since;
-    bool returns = false;  // is requeued when it is due
-  };
-
-  static bool is_redelivered(const Message& message) {
-    const Value* const flag = message.headers.find(kRedelivered);
-    return flag && *flag == Value(true);
-  }
-
-  // Only quorum queues count. On a first delivery the header is the sender's.
-  static int64_t earlier_deliveries(const Message& message) {
-    const Value* const count = message.headers.find(kDeliveryCount);
-    return count && is_redelivered(message) ? count->to_int().value_or(0) : 0;
-  }
-
-  void warn_of_limit() {
-    if (!options_.may_drop) return;
-    log_.warn("rabbitmq", uri_ + ": a quorum queue drops what was delivered too often (RabbitMQ " +
-                              "from 4.0 on: 20 times, restarts included); give it " +
-                              "deadLetterExchange and deadLetterQueue, or " +
-                              "arg.queue.x-delivery-limit=-1");
-  }
-
-  Result<Batch> take(size_t max, SteadyTime now) {
-    Batch batch;
-    do {
-      take_due(max, now, batch);
-      // Also reports the end of the link during a pause.
-      Result<std::vector<Delivery>> taken = link_.take(max - batch.size());
-      if (!taken) return taken.error();
-      batch.reserve(batch.size() + taken->size());
-      for (Delivery& delivery : *taken) {
-        const uint64_t id = epoch_ << kEpochShift | delivery.tag;
-        held_.emplace(id, Held{std::move(delivery), now});
-        begin(id, batch);
-      }
-    } while (batch.size() < max && backlog_.rewind());
-    return batch;
-  }
-
-  void take_due(size_t max, SteadyTime now, Batch& batch) {
-    std::vector<Settlement> requeued;
-    while (batch.size() < max) {
-      const std::optional<uint64_t> id = backlog_.next(now);
-      if (!id) break;
-      if (held_.at(*id).returns)
-        requeued.push_back(finish(*id, Disposition::requeue));
-      else
-        begin(*id, batch);
-    }
-    link_.settle(std::move(requeued));
-  }
-
-  void begin(uint64_t id, Batch& batch) {
-    if (!backlog_.start(id, {})) return;
-    const Delivery& delivery = held_.at(id).delivery;
-    Exchange& exchange = batch.emplace_back(delivery.message);
-    exchange.delivery = id;
-    if (!delivery.reply_to.empty()) exchange.pattern = ExchangePattern::in_out;
-    if (const int64_t failures = backlog_.failures(id); failures > 0) {
+  void fill(Exchange& exchange, const broker::DeliveryPtr& delivery) const override {
+    const auto& one = static_cast<Unacked&>(*delivery);
+    exchange.message = one.wire.message;
+    if (!one.wire.reply_to.empty()) exchange.pattern = ExchangePattern::in_out;
+    if (one.failures > 0) {
       Headers& headers = exchange.message.headers;
       headers.set(kRedelivered, Value(true));
       if (options_.counts_deliveries || headers.find(kDeliveryCount))
-        headers.set(kDeliveryCount, Value(earlier_deliveries(delivery.message) + failures));
+        headers.set(kDeliveryCount, Value(one.earlier_deliveries() + one.failures));
     }
-    if (std::exchange(received_, true) || options_.rejects == Rejects::never) return;
-    if (const int64_t count = earlier_deliveries(delivery.message); count >= kDeliveriesToSetAside)
-      fail_unreadable(exchange, set_aside_error(count));
+    if (std::exchange(q_->received, true) || q_->state->restarts_were_clean) return;
+    if (options_.rejects != Rejects::never && one.earlier_deliveries() >= kDeliveriesToSetAside)
+      fail_unreadable(exchange, set_aside_error(one.earlier_deliveries()));
   }
 
-  Settlement finish(uint64_t id, Disposition answer, std::optional<Outgoing> reply = {}) {
-    if (answer == Disposition::requeue) backlog_.returned(id);
-    backlog_.settled(id, {});
-    held_.erase(id);
-    return {id & kTagMask, answer, std::move(reply)};
-  }
-
-  // Builds the reply from the route's final message, if one was requested.
-  std::optional<Outgoing> reply_to(const Delivery& request, const Receipt& receipt) {
-    if (request.reply_to.empty()) return std::nullopt;
-    ProducerOptions options;
-    options.persistent = false;
-    const EvalScope scope{env_, {}, {}};
-    Result<Outgoing> reply = to_wire(receipt.exchange, options, scope, clock_.wall());
-    if (!reply) {
-      log_.warn("rabbitmq", uri_ + ": a reply cannot be sent: " + reply.error().message());
-      return std::nullopt;
+  void left(broker::Delivery& delivery, Receipt* receipt) override {
+    auto& one = static_cast<Unacked&>(delivery);
+    if (receipt && receipt->outcome == Outcome::done) {
+      q_->failed_in_row = 0;
+      if (!one.wire.reply_to.empty()) one.reply = reply_to(one.wire, receipt->exchange);
+    } else if (receipt && receipt->outcome == Outcome::failed) {
+      // A classic queue counts nothing, so the delay grows with each window of failures in a row.
+      const int64_t rounds =
+          limited() ? 0 : std::min(q_->failed_in_row / options_.prefetch, kRoundsMax);
+      one.earlier_attempts = std::max(one.earlier_deliveries(), rounds);
+      one.redelivered = one.is_redelivered();
+      one.fingerprint =
+          message_number(one.message_id()) ^ message_number(one.wire.message.body.raw());
     }
-    reply->routing_key = request.reply_to;
-    if (!request.correlation_id.empty()) reply->correlation_id = request.correlation_id;
-    return std::move(*reply);
   }
 
-  // False: the message waits in the backlog.
-  bool rejects(uint64_t id, const Error& error, SteadyTime now) {
-    Held& held = held_.at(id);
-    const Message& message = held.delivery.message;
-    const bool limited = options_.rejects == Rejects::always;
-    // A classic queue counts nothing, so the delay grows with each window of failures in a row.
-    const int64_t rounds = limited ? 0 : std::min(failed_in_row_ / options_.prefetch, kRoundsMax);
-    const RetryBacklog::Delivery delivery{
-        id, std::max(earlier_deliveries(message), rounds), is_redelivered(message),
-        message_number(message.headers.text("rabbitmq.messageId")) ^
-            message_number(message.body.raw())};
-    const Verdict verdict = backlog_.failed(delivery, error, now, rng_.next());
-    if (verdict.give_up && gives_up()) {
-      log_.warn("rabbitmq", uri_ + ": a message is rejected: " + error.what);
+  bool settles(broker::Delivery& delivery, const Error& error, const Verdict& verdict) override {
+    auto& one = static_cast<Unacked&>(delivery);
+    if (verdict.give_up && gives_up(options_)) {
+      warn("a message is rejected: " + error.what);
+      link_.settle({{one.wire.tag, Disposition::reject, {}}});
       return true;
     }
-    if (verdict.give_up && !warned_) {
-      warned_ = true;
-      log_.warn("rabbitmq",
-                uri_ + ": a message that cannot succeed is put back and comes again; give " +
-                    "deadLetterExchange, or the route a dead letter channel, or " +
-                    "rejectAndDontRequeue=true where the queue has dead letters of its own");
-    }
-    if (verdict.counts) ++failed_in_row_;
+    if (verdict.give_up && !std::exchange(q_->warned, true))
+      warn(
+          "a message that cannot succeed is put back and comes again; give deadLetterExchange, or "
+          "the route a dead letter channel, or rejectAndDontRequeue=true where the queue has dead "
+          "letters of its own");
+    if (verdict.counts) ++q_->failed_in_row;
     // One message that waits too long would make the broker close the channel of all.
-    const bool overdue = now - held.since >= options_.consumer_timeout / 6 * 5;
-    held.returns = (verdict.counts && !limited) || (overdue && !backlog_.probing());
-    backlog_.retry(id, {}, now + verdict.delay);
+    const bool overdue = q_->shard.clock.steady() - one.since >= options_.consumer_timeout / 6 * 5;
+    one.returns = (verdict.counts && !limited()) || (overdue && !demand().probing);
     return false;
   }
 
-  ConsumerOptions options_;
-  std::string uri_;
-  const EvalEnv& env_;
-  Clock& clock_;
-  Log& log_;
-  Rng& rng_;
-  std::unique_ptr<Alarm> alarm_;
-  uint64_t epoch_ = 0;
-  std::unordered_map<uint64_t, Held> held_;  // by epoch and tag
-  RetryBacklog backlog_;
-  int64_t failed_in_row_ = 0;
-  bool received_ = false;  // only the first message after crashes can be their cause
+  async<Result<void>> acknowledge(const broker::Deliveries& done) override {
+    std::vector<Settlement> acks;
+    acks.reserve(done.size());
+    for (const broker::DeliveryPtr& delivery : done) {
+      const auto& one = static_cast<Unacked&>(*delivery);
+      acks.push_back({one.wire.tag, Disposition::ack, {}});
+      if (one.reply) acks.back().reply = std::move(*one.reply);
+    }
+    link_.settle(std::move(acks));
+    co_return Result<void>();
+  }
+
+  void interrupt() override {
+    if (std::exchange(interrupted_, true)) return;
+    if (opening_) link_.give_up();
+    q_->arrived->ring();
+  }
+  // Closing the connection requeues what is left.
+  async<> disconnect() override {
+    co_await link_.close();
+    closed_ = true;
+  }
+  void close() override {
+    if (!std::exchange(closed_, true)) link_.abort();
+  }
+
+ private:
+  bool limited() const { return options_.rejects == Rejects::always; }
+  void warn(const std::string& text) const {
+    q_->shard.log.warn("rabbitmq", q_->uri + ": " + text);
+  }
+
+  // Builds the reply from the route's final message. Null if that fails.
+  std::unique_ptr<Outgoing> reply_to(const Delivery& request, const Exchange& ended) const {
+    ProducerOptions options;
+    options.persistent = false;
+    const EvalScope scope{q_->shard.env, {}, {}};
+    Result<Outgoing> reply = to_wire(ended, options, scope, q_->shard.clock.wall());
+    if (!reply) {
+      warn("a reply cannot be sent: " + reply.error().message());
+      return nullptr;
+    }
+    reply->routing_key = request.reply_to;
+    if (!request.correlation_id.empty()) reply->correlation_id = request.correlation_id;
+    return std::make_unique<Outgoing>(std::move(*reply));
+  }
+
+  std::shared_ptr<Queues> q_;
+  const ConsumerOptions& options_ = q_->options;
+  ConsumerLink& link_ = q_->link;
   bool opening_ = false;
-  bool stopped_ = false;
-  bool warned_ = false;
-  bool tried_ = false;  // to connect
-  ConsumerLink link_;
+  bool interrupted_ = false;
+  bool closed_ = false;
 };
 
 }  // namespace
 
 std::unique_ptr<Consumer> make_consumer(EndpointOptions options, BuildContext& context) {
-  return std::make_unique<RabbitConsumer>(std::move(options), context);
+  const ConsumerOptions& own = options.consumer;
+  const size_t prefetch = own.prefetch;
+  broker::SourceParts parts;
+  parts.system = "rabbitmq";
+  parts.uri = options.uri;
+  parts.features.own_flow = true;
+  parts.state->rules = retry_rules(own);
+  parts.traits = {.in_flight_max = own.concurrent,
+                  .poll_max = std::max(std::min(kPollMax, prefetch), own.concurrent),
+                  .window = prefetch,
+                  .unsettled_max = prefetch,
+                  .overtakes = true};
+  parts.crash_name = crash_name;
+  parts.gives_up = gives_up(own);
+  parts.subscribe = [queues = std::make_shared<Queues>(std::move(options), parts.state, context)] {
+    return std::make_unique<QueueSubscription>(queues);
+  };
+  return broker::make_source(std::move(parts), context);
 }
 
 }  // namespace drom::rabbitmq

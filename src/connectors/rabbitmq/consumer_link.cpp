@@ -19,8 +19,8 @@ ConsumerLink::ConsumerLink(BuildContext& context, EndpointOptions options,
       arrived_(std::make_shared<std::function<void()>>(std::move(arrived))),
       lane_(io_, "rabbitmq-in") {}
 
-ConsumerLink::~ConsumerLink() {
-  cut_.stop();  // without close(), skip the graceful shutdown
+void ConsumerLink::abort() {
+  cut_.stop();
   const std::lock_guard lock(mutex_);
   stopping_ = true;
   wake_.ring();
@@ -80,18 +80,10 @@ void ConsumerLink::warn_of_order() {
            "x-single-active-consumer=true keeps the order)");
 }
 
-Result<std::vector<Delivery>> ConsumerLink::take(size_t max) {
+Result<std::vector<Delivery>> ConsumerLink::take() {
   const std::lock_guard lock(mutex_);
   if (ready_.empty() && failure_) return *std::exchange(failure_, std::nullopt);
-  std::vector<Delivery> out;
-  if (ready_.size() <= max) {
-    out.swap(ready_);
-  } else {
-    const auto end = ready_.begin() + static_cast<ptrdiff_t>(max);
-    out.assign(std::make_move_iterator(ready_.begin()), std::make_move_iterator(end));
-    ready_.erase(ready_.begin(), end);
-  }
-  return out;
+  return std::exchange(ready_, {});
 }
 
 void ConsumerLink::settle(std::vector<Settlement> settlements) {

@@ -40,13 +40,13 @@ class ConsumerLink {
  public:
   // `arrived` is called on the event loop when take() has a result.
   ConsumerLink(BuildContext& context, EndpointOptions options, std::function<void()> arrived);
-  ~ConsumerLink();
+  ~ConsumerLink() { abort(); }
 
   async<Result<void>> open();
   // Makes a pending open() fail soon.
   void give_up() { cut_.stop(); }
   // Returns received deliveries. An error is returned once, after all earlier deliveries.
-  Result<std::vector<Delivery>> take(size_t max);
+  Result<std::vector<Delivery>> take();
   void settle(std::vector<Settlement> settlements);
   // Lets the broker deliver at least `more` messages beside the prefetch, until it is called with 0.
   void widen(size_t more);
@@ -54,6 +54,8 @@ class ConsumerLink {
   bool over() const;
   // Sends pending settlements, releases the other deliveries and stops consuming.
   async<> close();
+  // Ends the link without the graceful shutdown.
+  void abort();
 
  private:
   Result<void> connect();

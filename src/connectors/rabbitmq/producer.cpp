@@ -1,18 +1,20 @@
 #include "connectors/rabbitmq/ends.hpp"
 #include "connectors/rabbitmq/sender.hpp"
-#include "spi/asking.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom::rabbitmq {
 namespace {
 
-class RabbitProducer final : public Producer, public Asking {
+class RabbitProducer final : public Producer, public HasSendTraits {
  public:
   RabbitProducer(const EndpointOptions& options, Senders& senders)
       : options_(options.producer), shared_(options.sender), senders_(senders) {}
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return options_.transacted; }
-  Asks asks() const override { return options_.names_reply ? Asks::yes : Asks::unsure; }
+  SendTraits send_traits() const override {
+    return {options_.names_reply ? SendTraits::Asks::yes : SendTraits::Asks::unsure};
+  }
 
   async<Result<void>> open() override {
     if (!std::exchange(joined_, true)) sender_ = senders_.join(shared_);

@@ -3,9 +3,8 @@
 #include "connectors/rabbitmq/checkup.hpp"
 #include "connectors/rabbitmq/ends.hpp"
 #include "drom/spi/build_context.hpp"
-#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/placement.hpp"
 #include "spi/span_names.hpp"
 #include "spi/with_call_ids.hpp"
@@ -29,9 +28,9 @@ class RabbitEndpoint final : public Endpoint,
     return out;
   }
   std::string stable_name() const override { return source(); }
-  Conduct conduct() const override {
+  DeliverySemantics semantics() const override {
     const rabbitmq::Topology& topology = options_.topology;
-    Conduct out{.channel = uri(), .id_header = "rabbitmq.messageId"};
+    DeliverySemantics out{.channel = uri(), .id_header = "rabbitmq.messageId"};
     out.id = options_.producer.message_id;
     if (topology.exchange_type != "fanout" &&
         routing_key_.find_first_of("$*#") == std::string::npos)
@@ -105,8 +104,6 @@ Result<std::unique_ptr<Endpoint>> make_rabbitmq(const Config& config, BuildConte
 }  // namespace
 
 void register_rabbitmq_connector(Registry& registry) {
-  registry.bind("rabbitmq",
-                std::make_shared<AttemptHeader>(AttemptHeader{"rabbitmq.deliveryCount"}));
   registry.add(rabbitmq::broker_bean());
   ComponentInfo info;
   info.scheme = "rabbitmq";
@@ -120,6 +117,7 @@ void register_rabbitmq_connector(Registry& registry) {
       "step: `toD: rabbitmq:${header.exchange}`";
   info.steering = {
       {"rabbitmq.", kInstead}, {"CamelRabbitmq", kInstead}, {"CamelSpringRabbitmq", kInstead}};
+  info.attempts = {"rabbitmq.deliveryCount"};
   registry.add(std::move(info));
   registry.allow_copies(PartKind::component, "rabbitmq");
   registry.allow_copies(PartKind::bean_type, "drom.rabbitmq");

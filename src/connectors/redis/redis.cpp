@@ -2,9 +2,8 @@
 
 #include "connectors/redis/endpoint.hpp"
 #include "connectors/redis/message.hpp"
-#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/span_names.hpp"
 #include "spi/with_call_ids.hpp"
@@ -98,13 +97,13 @@ class RedisEndpoint final : public Endpoint,
     for (const std::string& channel : config_.list("channels")) out += "/" + channel;
     return config_.text("group").empty() ? out : out + "?group=" + config_.text("group");
   }
-  Conduct conduct() const override {
+  DeliverySemantics semantics() const override {
     const std::string_view name = command_.name;
     const auto is = [&](std::initializer_list<std::string_view> names) {
       return std::ranges::count(names, name) > 0;
     };
-    Conduct out;
-    if (name.ends_with("SUBSCRIBE")) out.source = Conduct::Source::forgets;
+    DeliverySemantics out;
+    if (name.ends_with("SUBSCRIBE")) out.source = DeliverySemantics::Source::forgets;
     out.keeps_sends = !name.ends_with("PUBLISH");
     if (is({"XADD", "XREADGROUP", "LPUSH", "RPUSH", "BLMOVE"}))
       out.channel = "redis:" + config_.text("key");
@@ -234,9 +233,9 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 namespace drom {
 
 void register_redis_connector(Registry& registry) {
-  registry.bind("redis", std::make_shared<AttemptHeader>(AttemptHeader{"redis.deliveryCount", 1}));
   ComponentInfo info{"redis", redis::endpoint_spec, redis::make_endpoint, {"spring-redis"}};
   info.message_id_headers = {"redis.id"};
+  info.attempts = {"redis.deliveryCount", 1};
   registry.add(std::move(info));
   redis::register_server_beans(registry);
   redis::register_aggregation_repository(registry);

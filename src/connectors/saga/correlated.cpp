@@ -3,8 +3,8 @@
 #include <ranges>
 
 #include "saga/named.hpp"
-#include "saga/node.hpp"
-#include "saga/signals.hpp"
+#include "saga/run/node.hpp"
+#include "saga/run/signals.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {

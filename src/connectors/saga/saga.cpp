@@ -1,6 +1,5 @@
 // saga:complete and saga:compensate end the saga that the exchange is part of.
 #include "connectors/saga/correlated.hpp"
-#include "spi/conduct.hpp"
 #include "spi/saga_service.hpp"
 
 namespace drom {
@@ -108,8 +107,8 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 }  // namespace
 
 void register_saga_connector(Registry& registry) {
-  declare_local(registry, "saga");
-  registry.add(ComponentInfo{.scheme = "saga", .spec = endpoint_spec, .make = make_endpoint});
+  registry.add(
+      ComponentInfo{.scheme = "saga", .spec = endpoint_spec, .make = make_endpoint, .local = true});
 }
 
 }  // namespace drom

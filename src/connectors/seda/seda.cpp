@@ -4,7 +4,6 @@
 #include "connectors/seda/seda_endpoint.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
-#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
 
@@ -217,14 +216,14 @@ Result<std::unique_ptr<Endpoint>> make_vm(const Config& config, BuildContext& co
 }  // namespace
 
 void register_seda_connector(Registry& registry) {
-  registry.bind("seda", std::make_shared<AttemptHeader>(
-                            AttemptHeader{.name = "CamelRedeliveryCounter", .only_if_kept = true}));
   ComponentInfo info;
   info.scheme = "seda";
   info.spec = seda_spec;
   info.make = make_seda;
   info.in_process = InProcess::yes;
   info.cure = {.message_id = "${header.CamelDeliveryId}", .risky_options = {"concurrentConsumers"}};
+  info.attempts = {.name = "CamelRedeliveryCounter", .only_if_kept = true};
+  info.queues = true;
   registry.add(std::move(info));
   registry.add(ComponentInfo{.scheme = "vm", .spec = vm_spec, .make = make_vm});
 }

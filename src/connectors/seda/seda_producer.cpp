@@ -1,8 +1,8 @@
 #include "connectors/seda/seda_endpoint.hpp"
 #include "rt/route_units.hpp"
+#include "spi/attachments/caller.hpp"
+#include "spi/attachments/handling.hpp"
 #include "spi/call_id.hpp"
-#include "spi/caller.hpp"
-#include "spi/handling.hpp"
 
 namespace drom::seda {
 namespace {

@@ -6,7 +6,6 @@
 #include "config/resource.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
 #include "spi/alias.hpp"
-#include "spi/conduct.hpp"
 #include "spi/endpoint_support.hpp"
 #include "sql/data_source.hpp"
 
@@ -222,7 +221,6 @@ Result<std::unique_ptr<Endpoint>> make_jdbc(const Config& config, BuildContext& 
 }  // namespace
 
 void register_jdbc(Registry& registry) {
-  declare_local(registry, "jdbc");
   registry.add(ComponentInfo{
       .scheme = "jdbc",
       .spec = jdbc_spec,
@@ -230,7 +228,8 @@ void register_jdbc(Registry& registry) {
       .aliases = {"spring-jdbc"},
       .path_is_code = true,
       .steering = {{"CamelRetrieveGeneratedKeys", "end the statement with RETURNING id"}},
-      .stubbed_by_star = true});
+      .stubbed_by_star = true,
+      .local = true});
   for (const char* const scheme : {"jdbc", "spring-jdbc"})
     registry.bind(scheme, std::make_shared<Alias>(Alias{find_statement}));
   registry.bind("", std::make_shared<BodyFlow>(BodyFlow{body_effect}));

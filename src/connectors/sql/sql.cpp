@@ -10,7 +10,6 @@
 #include "drom/spi/registry.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/conduct.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/span_names.hpp"
 #include "sql/checkup/checkup.hpp"
@@ -295,9 +294,9 @@ std::unique_ptr<Endpoint> sqlc::make_endpoint(BuildContext& context, sql::Databa
 
 void register_sql_connector(Registry& registry) {
   sqlc::register_jdbc(registry);
-  declare_local(registry, "sql");
   registry.add(sqlc::claim_store_bean());
-  registry.add(ComponentInfo{"sql", sql_spec, make_sql, {}, true});
+  registry.add(ComponentInfo{
+      .scheme = "sql", .spec = sql_spec, .make = make_sql, .path_is_code = true, .local = true});
   registry.allow_copies(PartKind::component, "sql");
   registry.allow_copies(PartKind::bean_type, "drom.sqlClaimStore");
 }

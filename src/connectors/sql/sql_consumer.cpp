@@ -6,7 +6,6 @@
 #include "connectors/sql/sql_endpoint.hpp"
 #include "model/polled_row.hpp"
 #include "spi/redelivering.hpp"
-#include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::sqlc {
@@ -14,7 +13,7 @@ namespace {
 
 int64_t id_of(const Value& row) { return message_number(row.to_text()); }
 
-class SqlConsumer final : public Consumer, public ReportsReads, public Redelivering {
+class SqlConsumer final : public Consumer, public Redelivering {
  public:
   SqlConsumer(const SqlServices& services, const SqlOptions& options)
       : s_(services),
@@ -23,7 +22,7 @@ class SqlConsumer final : public Consumer, public ReportsReads, public Redeliver
         failures_(s_.clock, s_.rng) {}
 
   // One at a time: onConsume of a row comes before the next row starts, and may end the batch.
-  ConsumerTraits traits() const override { return {.overtakes = true}; }
+  ConsumerTraits traits() const override { return {.overtakes = true, .reports_reads = true}; }
 
   // The first column is usually the key.
   std::string name_of(const Exchange& exchange) const override {

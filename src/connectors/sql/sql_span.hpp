@@ -2,7 +2,7 @@
 #pragma once
 
 #include "connectors/sql/sql_text.hpp"
-#include "spi/observer.hpp"
+#include "spi/trace/observer.hpp"
 
 namespace drom::sqlc {
 

@@ -9,7 +9,7 @@
 #include "base/utf8.hpp"
 #include "connectors/stream/line_reader.hpp"
 #include "rt/lane.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/forwarding.hpp"
 
@@ -306,7 +306,7 @@ Result<void> check(const Config& config) {
 class Terminal final : public ForwardingEndpoint, public Modelled {
  public:
   using ForwardingEndpoint::ForwardingEndpoint;
-  Conduct conduct() const override { return {.keeps_sends = false}; }
+  DeliverySemantics semantics() const override { return {.keeps_sends = false}; }
 };
 
 Result<std::unique_ptr<Endpoint>> make_stream(const Config& config, BuildContext& context) {

@@ -8,7 +8,6 @@
 #include <mutex>
 
 #include "codec/xml/document.hpp"
-#include "spi/conduct.hpp"
 
 namespace drom {
 namespace {
@@ -104,9 +103,11 @@ Result<std::unique_ptr<Endpoint>> make_xsd(const Config& config, BuildContext&) 
 }  // namespace
 
 void register_validator_connector(Registry& registry) {
-  declare_local(registry, "validator");
-  registry.add(ComponentInfo{
-      .scheme = "validator", .spec = xsd_spec, .make = make_xsd, .path_is_code = true});
+  registry.add(ComponentInfo{.scheme = "validator",
+                             .spec = xsd_spec,
+                             .make = make_xsd,
+                             .path_is_code = true,
+                             .local = true});
   registry.allow_copies(PartKind::component, "validator");
 }
 

@@ -1,8 +1,8 @@
 // The ids of calls (spi/call_id.hpp), as webhook:, http: and brokers send them.
 #include <set>
 
-#include "spi/call_sites.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/with_call_ids.hpp"
 #include "support/receiver_fixture.hpp"
 

@@ -15,8 +15,8 @@
 #include "net/http/wire/url.hpp"
 #include "net/stream/connection.hpp"
 #include "spi/call_id.hpp"
-#include "spi/call_sites.hpp"
-#include "spi/conduct.hpp"
+#include "spi/delivery_semantics.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/placement.hpp"
 
 namespace drom::http {
@@ -53,7 +53,7 @@ struct WebhookOptions {
   bool transacted = true;
 };
 
-class WebhookProducer final : public Producer, public Receiver, public Foreseeing {
+class WebhookProducer final : public Producer, public Receiver {
  public:
   WebhookProducer(std::shared_ptr<HttpClient> client, WebhookOptions options, BuildContext& context)
       : Receiver(context, {.endpoint = options.uri, .third_party = true}),
@@ -70,12 +70,13 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
       if (!delivered) exchange.fail(std::move(delivered.error()));
     }
   }
-  Result<Foreseen> foresee(const Exchange& exchange, Scope& scope) const override {
+  std::optional<Result<SendPreview>> preview(const Exchange& exchange,
+                                             Scope& scope) const override {
     Result<std::string> id = id_of(exchange, scope);
     if (!id) return std::move(id.error());
-    return Foreseen{.ids = {std::move(*id)},
-                    .content_type = type_of(exchange.message,
-                                            to_wire_body(exchange.message.body).content_type)};
+    return SendPreview{.ids = {std::move(*id)},
+                       .content_type = type_of(exchange.message,
+                                               to_wire_body(exchange.message.body).content_type)};
   }
 
  private:
@@ -217,7 +218,7 @@ class WebhookEndpoint final : public Endpoint,
   WebhookEndpoint(BuildContext& context, WebhookOptions options)
       : context_(context), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
-  Conduct conduct() const override { return {.answers_with_status = true}; }
+  DeliverySemantics semantics() const override { return {.answers_with_status = true}; }
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);

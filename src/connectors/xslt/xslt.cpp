@@ -14,9 +14,8 @@
 #include "expr/host.hpp"
 #include "model/typed_body.hpp"
 #include "rt/files/text_file.hpp"
-#include "spi/conduct.hpp"
+#include "spi/attachments/recall.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/recall.hpp"
 #include "spi/sandboxed_expression.hpp"
 
 namespace drom {
@@ -234,13 +233,12 @@ Result<std::unique_ptr<Endpoint>> make_xslt(const Config& config, BuildContext&)
 }  // namespace
 
 void register_xslt_connector(Registry& registry) {
-  declare_local(registry, "xslt");
-  registry.add(
-      ComponentInfo{.scheme = "xslt",
-                    .spec = xslt_spec,
-                    .make = make_xslt,
-                    .path_is_code = true,
-                    .steering = {{"CamelXslt", "choose between several `to` with choice"}}});
+  registry.add(ComponentInfo{.scheme = "xslt",
+                             .spec = xslt_spec,
+                             .make = make_xslt,
+                             .path_is_code = true,
+                             .steering = {{"CamelXslt", "choose between several `to` with choice"}},
+                             .local = true});
   registry.allow_copies(PartKind::component, "xslt");
 }
 

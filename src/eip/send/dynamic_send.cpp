@@ -12,7 +12,7 @@
 #include "spi/placement.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/trail.hpp"
 
 namespace drom {
 namespace {

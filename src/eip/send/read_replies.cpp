@@ -8,6 +8,7 @@
 
 #include "base/text.hpp"
 #include "eip/merged_lists.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
@@ -108,33 +109,8 @@ class ReplyWalk {
            !component->path_is_code && form(a) == form(b) && !options_read_body(b);
   }
 
-  // True if it passes the body on, and reads it only in its options and children.
-  static bool is_blind(const StepSpec& spec) {
-    return is_named(spec.name, {"log",
-                                "setHeader",
-                                "setHeaders",
-                                "setProperty",
-                                "setVariable",
-                                "setVariables",
-                                "removeHeader",
-                                "removeHeaders",
-                                "removeProperty",
-                                "removeProperties",
-                                "removeVariable",
-                                "setExchangePattern",
-                                "delay",
-                                "throttle",
-                                "validate",
-                                "transacted",
-                                "threads",
-                                "choice",
-                                "filter",
-                                "doTry",
-                                "pipeline",
-                                "step",
-                                "loop",
-                                "idempotentConsumer",
-                                "circuitBreaker"});
+  bool is_blind(const StepSpec& spec) const {
+    return traits_of(spec, context_.registry()).keeps_body;
   }
 
   bool step(const StepSpec& spec, bool read) {

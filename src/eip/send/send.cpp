@@ -6,14 +6,13 @@
 #include "expr/variables.hpp"
 #include "model/attachment.hpp"
 #include "model/header_nature.hpp"
-#include "spi/asking.hpp"
+#include "spi/attachments/caller.hpp"
 #include "spi/call_id.hpp"
-#include "spi/caller.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/destinations.hpp"
-#include "spi/final_unit.hpp"
+#include "spi/load/final_unit.hpp"
+#include "spi/load/send_targets.hpp"
 #include "spi/route_graph.hpp"
-#include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -76,10 +75,9 @@ class Deferral final : public AsyncProcessor {
   SendOptions options_;
 };
 
-Asking::Asks asks_for_reply(const Producer& producer, const SendOptions& options) {
+SendTraits::Asks asks_for_reply(const Producer& producer, const SendOptions& options) {
   const bool open = options.reply_is_read && !options.pattern;
-  const auto* const asking = open ? interface_of<const Asking>(producer) : nullptr;
-  return asking ? asking->asks() : Asking::Asks::no;
+  return open ? send_traits_of(producer).asks : SendTraits::Asks::no;
 }
 
 // A stored saga keeps no pattern, and the reply to an action is the input of its next step.
@@ -95,7 +93,7 @@ bool deferred(const Exchange& exchange, const Producer& producer, const SendOpti
 }
 
 void warn_of_lost_reply(const Producer& producer, const SendOptions& options, const Scope& scope) {
-  if (asks_for_reply(producer, options) != Asking::Asks::unsure) return;
+  if (asks_for_reply(producer, options) != SendTraits::Asks::unsure) return;
   if (std::exchange(options.has_warned, true)) return;
   scope.log.warn(scope.route,
                  "the send of step '" + std::string(scope.step) +
@@ -109,9 +107,8 @@ bool delivers(const SendOptions& options) {
 }
 
 Result<void> can_wait(const Exchange& exchange, Producer& producer, const SendOptions& options) {
-  const std::shared_ptr<FinalUnit> rule = attached<FinalUnit>(exchange);
-  if (!rule || rule->unit != exchange.unit) return {};
-  return rule->admits(producer, options.target);
+  if (!exchange.unit || !exchange.unit->final_captures) return {};
+  return FinalUnit{*exchange.unit->final_captures}.admits(producer, options.target);
 }
 
 }  // namespace
@@ -135,19 +132,19 @@ bool may_wait(const Producer& producer, const SendOptions& options) {
 }
 
 bool may_ask(const Producer& producer, const SendOptions& options) {
-  return asks_for_reply(producer, options) == Asking::Asks::yes;
+  return asks_for_reply(producer, options) == SendTraits::Asks::yes;
 }
 
 void note_written_send(Producer& producer, const Location& where, SendOptions& options,
                        BuildContext& context) {
   if (!options.variable_receive.empty()) return;  // a look-up
-  const auto* const aware = interface_of<DeliveryAware>(producer);
+  const SendTraits traits = send_traits_of(producer);
   const bool captured =
       context.in_unit() && may_wait(producer, options) && SendTargets::of(context).keeps_sends();
   options.delivering =
       Deliveries::add_send(context, {.where = where,
-                                     .asks = aware != nullptr,
-                                     .leaves_body = aware && aware->leaves_body() && !captured,
+                                     .asks = traits.delivery_aware,
+                                     .leaves_body = traits.leaves_body && !captured,
                                      .no_reply = may_wait(producer, options)});
 }
 
@@ -164,10 +161,10 @@ void note_computed_send(const std::string& uri, const std::vector<OptionText>& p
   std::vector<std::string> names;
   for (size_t at = 0; at < query.size(); at = query.find('&', at + 1))
     names.push_back(query.substr(at + 1, query.find_first_of("=&", at + 1) - at - 1));
-  const auto* const rule = component ? registry.find<LeavesBody>(component->scheme) : nullptr;
+  const auto rule = component ? component->leaves_body : nullptr;
   options.delivering =
       Deliveries::add_send(context, {.where = where,
-                                     .leaves_body = rule && rule->with_options(names),
+                                     .leaves_body = rule && rule(names),
                                      .computed_query = query.find("${") != std::string::npos});
 }
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "eip/children.hpp"
-#include "spi/call_sites.hpp"
-#include "spi/postponed.hpp"
+#include "spi/attachments/postponed.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -299,8 +299,14 @@ Step make_filter(const StepSpec& spec, const Config& config, BuildContext& conte
 }  // namespace
 
 void register_choice_step(Registry& registry) {
-  registry.add(StepInfo{"choice", choice_spec, make_choice, {.pure = true, .chooses = true}});
-  registry.add(StepInfo{"filter", filter_spec, make_filter, {.pure = true, .chooses = true}});
+  registry.add(StepInfo{"choice",
+                        choice_spec,
+                        make_choice,
+                        {.pure = true, .chooses = true, .copies = true, .keeps_body = true}});
+  registry.add(StepInfo{"filter",
+                        filter_spec,
+                        make_filter,
+                        {.pure = true, .chooses = true, .copies = true, .keeps_body = true}});
 }
 
 }  // namespace drom

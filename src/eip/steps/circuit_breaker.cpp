@@ -11,16 +11,16 @@
 #include "resilience/guarded.hpp"
 #include "resilience/policies.hpp"
 #include "rt/gate.hpp"
-#include "spi/call_sites.hpp"
-#include "spi/caller.hpp"
+#include "spi/attachments/caller.hpp"
+#include "spi/attachments/handling.hpp"
+#include "spi/attachments/recall.hpp"
+#include "spi/attachments/required_call.hpp"
 #include "spi/exception_match.hpp"
-#include "spi/left_to_caller.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/placement.hpp"
-#include "spi/recall.hpp"
-#include "spi/required_call.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace/trail.hpp"
 #include "spi/trace_context.hpp"
-#include "spi/trail.hpp"
 
 namespace drom {
 namespace {
@@ -100,7 +100,7 @@ class CircuitBreaker final : public AsyncProcessor {
         exchange.error_exhausted = false;
         exchange.flow = Flow::running;
       }
-      if (!parts_.inherits_handler) LeftToCaller::mark(exchange, scope);
+      if (!parts_.inherits_handler) Handling::leave_to_caller(exchange, scope);
     }
   }
 
@@ -360,8 +360,10 @@ Step make_circuit_breaker(const StepSpec& spec, const Config& config, BuildConte
 }  // namespace
 
 void register_circuit_breaker_step(Registry& registry) {
-  registry.add(
-      StepInfo{"circuitBreaker", circuit_breaker_spec, make_circuit_breaker, {.has_span = true}});
+  registry.add(StepInfo{"circuitBreaker",
+                        circuit_breaker_spec,
+                        make_circuit_breaker,
+                        {.has_span = true, .copies = true, .keeps_body = true}});
   register_breaker_configurations(registry);
 }
 

@@ -6,7 +6,7 @@
 #include "eip/named_bean.hpp"
 #include "eip/steps/claim_check/claim_filter.hpp"
 #include "eip/steps/claim_check/stored_claim.hpp"
-#include "spi/claim_shelf.hpp"
+#include "spi/attachments/claim_shelf.hpp"
 
 namespace drom {
 namespace {
@@ -146,7 +146,7 @@ Step make_claim_check(const StepSpec& spec, const Config& config, BuildContext& 
 }  // namespace
 
 void register_claim_check_step(Registry& registry) {
-  registry.add(StepInfo{"claimCheck", claim_check_spec, make_claim_check});
+  registry.add(StepInfo{"claimCheck", claim_check_spec, make_claim_check, {.copies = true}});
 }
 
 }  // namespace drom

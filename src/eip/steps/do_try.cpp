@@ -2,11 +2,11 @@
 // children goes to the first doCatch that names it (exception_match.hpp) and whose onWhen holds;
 // without one, and for errors inside doCatch or doFinally, the step itself fails. doFinally always
 // runs, also after `stop`.
-#include "spi/call_sites.hpp"
+#include "spi/attachments/recall.hpp"
 #include "spi/exception_match.hpp"
-#include "spi/recall.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/step_support.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/trail.hpp"
 
 namespace drom {
 namespace {
@@ -178,8 +178,14 @@ Step make_do_try(const StepSpec& spec, const Config&, BuildContext& context) {
 }  // namespace
 
 void register_do_try_step(Registry& registry) {
-  registry.add(StepInfo{
-      "doTry", do_try_spec, make_do_try, {.transparent = true, .role = StepRole::catches}});
+  registry.add(StepInfo{"doTry",
+                        do_try_spec,
+                        make_do_try,
+                        {.transparent = true,
+                         .role = StepRole::catches,
+                         .copies = true,
+                         .never_waits = true,
+                         .keeps_body = true}});
 }
 
 }  // namespace drom

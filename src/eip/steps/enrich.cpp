@@ -4,7 +4,7 @@
 #include "eip/send/send.hpp"
 #include "model/header_nature.hpp"
 #include "rt/completions.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/trail.hpp"
 
 namespace drom {
 namespace {
@@ -111,8 +111,10 @@ Step make_enrich(const StepSpec& spec, const Config& config, BuildContext& conte
 }  // namespace
 
 void register_enrich_step(Registry& registry) {
-  registry.add(
-      StepInfo{"enrich", enrich_spec, make_enrich, {.lists_targets = true, .has_span = true}});
+  registry.add(StepInfo{"enrich",
+                        enrich_spec,
+                        make_enrich,
+                        {.lists_targets = true, .has_span = true, .copies = true}});
 }
 
 }  // namespace drom

@@ -195,10 +195,13 @@ Step make_delay(const StepSpec&, const Config& config, BuildContext&) {
 }  // namespace
 
 void register_flow_control_step(Registry& registry) {
-  registry.add(StepInfo{"stop", stop_spec, make_stop, {.pure = true}});
-  registry.add(StepInfo{"throwException", throw_spec, make_throw});
-  registry.add(StepInfo{"rollback", rollback_spec, make_rollback});
-  registry.add(StepInfo{"delay", delay_spec, make_delay, {.has_span = true}});
+  registry.add(StepInfo{"stop", stop_spec, make_stop, {.pure = true, .copies = true}});
+  registry.add(
+      StepInfo{"throwException", throw_spec, make_throw, {.copies = true, .never_waits = true}});
+  registry.add(
+      StepInfo{"rollback", rollback_spec, make_rollback, {.copies = true, .never_waits = true}});
+  registry.add(StepInfo{
+      "delay", delay_spec, make_delay, {.has_span = true, .copies = true, .keeps_body = true}});
 }
 
 }  // namespace drom

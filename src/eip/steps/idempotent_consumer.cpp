@@ -19,7 +19,7 @@
 #include "rt/failpoint.hpp"
 #include "rt/hold.hpp"
 #include "spi/arrival.hpp"
-#include "spi/call_sites.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
@@ -374,7 +374,9 @@ void register_idempotent_consumer_step(Registry& registry) {
                         {.takes_rest = true,
                          .has_span = true,
                          .marks_duplicates = true,
-                         .store_option = "idempotentRepository"}});
+                         .store_option = "idempotentRepository",
+                         .copies = true,
+                         .keeps_body = true}});
 }
 
 }  // namespace drom

@@ -64,7 +64,7 @@ void register_kamelet_step(Registry& registry) {
   registry.add(StepInfo{"kamelet",
                         kamelet_step_spec,
                         make_kamelet_step,
-                        {.takes_rest = true, .calls_template = true}});
+                        {.takes_rest = true, .calls_template = true, .copies = true}});
   registry.add(ComponentInfo{"kamelet", endpoint_spec, make_endpoint});
 }
 

@@ -6,9 +6,9 @@
 #include "eip/named_bean.hpp"
 #include "machines/balancer.hpp"
 #include "rt/completions.hpp"
+#include "spi/attachments/recall.hpp"
 #include "spi/exception_match.hpp"
-#include "spi/places.hpp"
-#include "spi/recall.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom {
 namespace {

@@ -1,7 +1,7 @@
 // Logs one line per message. Plain; nothing is evaluated when the level is off. The line contains
 // only the template's output: a body appears only where ${body} is written.
 #include "drom/config/language.hpp"
-#include "spi/postponed.hpp"
+#include "spi/attachments/postponed.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace_context.hpp"
 
@@ -121,7 +121,8 @@ Step make_log(const StepSpec&, const Config& config, BuildContext& context) {
 }  // namespace
 
 void register_log_step(Registry& registry) {
-  registry.add(StepInfo{"log", log_spec, make_log, {.pure = true}});
+  registry.add(
+      StepInfo{"log", log_spec, make_log, {.pure = true, .copies = true, .keeps_body = true}});
 }
 
 }  // namespace drom

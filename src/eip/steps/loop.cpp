@@ -1,11 +1,11 @@
 // Loop: runs its children a number of times, or while a condition holds.
 #include "drom/rt/body_stream.hpp"
+#include "drom/rt/unit_of_work.hpp"
 #include "eip/named_function.hpp"
 #include "eip/rounds.hpp"
+#include "spi/attachments/handling.hpp"
 #include "spi/call_id.hpp"
-#include "spi/handling.hpp"
-#include "spi/run_services.hpp"
-#include "spi/shared_unit.hpp"
+#include "spi/load/run_services.hpp"
 
 namespace drom {
 namespace {
@@ -62,7 +62,7 @@ class Loop final : public AsyncProcessor {
     const Result<int64_t> count = count_for(one.front(), scope);
     if (!count) co_return one.front().fail(count.error());
     const Exchange input = options_.copies ? one.front().copy() : Exchange();
-    share_unit(one.front());
+    if (UnitOfWork* const unit = one.front().unit) unit->has_parts = true;
     const CallPlacePtr place = call_place(one.front());
     Scope inner = scope;
     for (int64_t index = 0; index < *count && goes_on(one.front(), index, scope); ++index) {
@@ -151,7 +151,14 @@ Step make_loop(const StepSpec& spec, const Config& config, BuildContext& context
 }  // namespace
 
 void register_loop_step(Registry& registry) {
-  registry.add(StepInfo{"loop", loop_spec, make_loop, {.takes_rest = true, .has_span = true}});
+  registry.add(StepInfo{"loop",
+                        loop_spec,
+                        make_loop,
+                        {.takes_rest = true,
+                         .has_span = true,
+                         .copies = true,
+                         .never_waits = true,
+                         .keeps_body = true}});
 }
 
 }  // namespace drom

@@ -153,10 +153,14 @@ Step make_step(const StepSpec& spec, const Config& config, BuildContext& context
 }  // namespace
 
 void register_marshal_step(Registry& registry) {
-  registry.add(
-      StepInfo{"marshal", marshal_spec, make_step<Conversion::marshal>, {.takes_format = true}});
-  registry.add(StepInfo{
-      "unmarshal", unmarshal_spec, make_step<Conversion::unmarshal>, {.takes_format = true}});
+  registry.add(StepInfo{"marshal",
+                        marshal_spec,
+                        make_step<Conversion::marshal>,
+                        {.takes_format = true, .copies = true, .never_waits = true}});
+  registry.add(StepInfo{"unmarshal",
+                        unmarshal_spec,
+                        make_step<Conversion::unmarshal>,
+                        {.takes_format = true, .copies = true, .never_waits = true}});
 }
 
 }  // namespace drom

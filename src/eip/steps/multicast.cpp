@@ -2,9 +2,9 @@
 // copy of the message; the replies are merged by a strategy, by default the last one wins.
 // Error rules and transactions: fan_out.hpp.
 #include "eip/fan_out.hpp"
-#include "spi/call_sites.hpp"
-#include "spi/places.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom {
 namespace {
@@ -90,7 +90,10 @@ Step make_multicast(const StepSpec& spec, const Config& config, BuildContext& co
 }  // namespace
 
 void register_multicast_step(Registry& registry) {
-  registry.add(StepInfo{"multicast", multicast_spec, make_multicast, {.has_span = true}});
+  registry.add(StepInfo{"multicast",
+                        multicast_spec,
+                        make_multicast,
+                        {.has_span = true, .copies = true, .never_waits = true}});
 }
 
 }  // namespace drom

@@ -38,9 +38,12 @@ Step make_group(const StepSpec& spec, const Config&, BuildContext& context) {
 }  // namespace
 
 void register_pipeline_step(Registry& registry) {
+  registry.add(StepInfo{"pipeline",
+                        pipeline_spec,
+                        make_group,
+                        {.pure = true, .transparent = true, .copies = true, .keeps_body = true}});
   registry.add(
-      StepInfo{"pipeline", pipeline_spec, make_group, {.pure = true, .transparent = true}});
-  registry.add(StepInfo{"step", step_spec, make_group, {.pure = true}});
+      StepInfo{"step", step_spec, make_group, {.pure = true, .copies = true, .keeps_body = true}});
 }
 
 }  // namespace drom

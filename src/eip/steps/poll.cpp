@@ -8,7 +8,7 @@
 #include "model/polled_row.hpp"
 #include "spi/call_id.hpp"
 #include "spi/checkup.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/trail.hpp"
 
 namespace drom {
 namespace {

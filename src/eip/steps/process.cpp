@@ -66,8 +66,8 @@ Step make_bean(const StepSpec& spec, const Config& config, BuildContext& context
 }  // namespace
 
 void register_process_step(Registry& registry) {
-  registry.add(StepInfo{"process", process_spec, make_process, {.has_span = true}});
-  registry.add(StepInfo{"bean", bean_spec, make_bean, {.has_span = true}});
+  registry.add(StepInfo{"process", process_spec, make_process, {.has_span = true, .copies = true}});
+  registry.add(StepInfo{"bean", bean_spec, make_bean, {.has_span = true, .copies = true}});
 }
 
 }  // namespace drom

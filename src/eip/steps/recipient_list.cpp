@@ -5,7 +5,7 @@
 #include "eip/send/send.hpp"
 #include "model/attachment.hpp"
 #include "spi/call_id.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/trail.hpp"
 
 namespace drom {
 namespace {
@@ -156,11 +156,11 @@ Step make_recipient_list(const StepSpec& spec, const Config& config, BuildContex
 }  // namespace
 
 void register_recipient_list_step(Registry& registry) {
-  registry.add(
-      StepInfo{"recipientList",
-               recipient_list_spec,
-               make_recipient_list,
-               {.lists_targets = true, .delimiter_option = "delimiter", .has_span = true}});
+  registry.add(StepInfo{
+      "recipientList",
+      recipient_list_spec,
+      make_recipient_list,
+      {.lists_targets = true, .delimiter_option = "delimiter", .has_span = true, .copies = true}});
 }
 
 }  // namespace drom

@@ -162,18 +162,16 @@ Step make_remove_many(const StepSpec&, const Config& config, BuildContext& conte
 }  // namespace
 
 void register_remove_value_step(Registry& registry) {
+  const StepTraits removes{.pure = true, .copies = true, .keeps_body = true};
+  registry.add(StepInfo{"removeHeader", remove_header_spec, make_remove<FromHeaders>, removes});
   registry.add(
-      StepInfo{"removeHeader", remove_header_spec, make_remove<FromHeaders>, {.pure = true}});
-  registry.add(StepInfo{
-      "removeProperty", remove_property_spec, make_remove<FromProperties>, {.pure = true}});
+      StepInfo{"removeProperty", remove_property_spec, make_remove<FromProperties>, removes});
   registry.add(
-      StepInfo{"removeVariable", remove_variable_spec, make_remove<FromVariables>, {.pure = true}});
-  registry.add(StepInfo{
-      "removeHeaders", remove_headers_spec, make_remove_many<RemoveHeaders>, {.pure = true}});
-  registry.add(StepInfo{"removeProperties",
-                        remove_properties_spec,
-                        make_remove_many<RemoveProperties>,
-                        {.pure = true}});
+      StepInfo{"removeVariable", remove_variable_spec, make_remove<FromVariables>, removes});
+  registry.add(
+      StepInfo{"removeHeaders", remove_headers_spec, make_remove_many<RemoveHeaders>, removes});
+  registry.add(StepInfo{"removeProperties", remove_properties_spec,
+                        make_remove_many<RemoveProperties>, removes});
 }
 
 }  // namespace drom

@@ -3,10 +3,10 @@
 #include "eip/rounds.hpp"
 #include "eip/send/dynamic_targets.hpp"
 #include "eip/send/send.hpp"
+#include "spi/attachments/handling.hpp"
 #include "spi/call_id.hpp"
-#include "spi/handling.hpp"
 #include "spi/step_support.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/trail.hpp"
 
 namespace drom {
 namespace {
@@ -153,12 +153,15 @@ Step make_routing_slip(const StepSpec& spec, const Config& config, BuildContext&
 }  // namespace
 
 void register_routing_slip_step(Registry& registry) {
+  registry.add(StepInfo{"routingSlip",
+                        slip_spec,
+                        make_routing_slip,
+                        {.lists_targets = true,
+                         .delimiter_option = "uriDelimiter",
+                         .has_span = true,
+                         .copies = true}});
   registry.add(
-      StepInfo{"routingSlip",
-               slip_spec,
-               make_routing_slip,
-               {.lists_targets = true, .delimiter_option = "uriDelimiter", .has_span = true}});
-  registry.add(StepInfo{"dynamicRouter", router_spec, make_slip, {.has_span = true}});
+      StepInfo{"dynamicRouter", router_spec, make_slip, {.has_span = true, .copies = true}});
 }
 
 }  // namespace drom

@@ -6,16 +6,16 @@
 #include "durable/bucket_owner.hpp"
 #include "eip/rollback_mark.hpp"
 #include "eip/steps/saga/memory_saga_service.hpp"
-#include "saga/call_target.hpp"
 #include "saga/named.hpp"
-#include "saga/plan_specs.hpp"
+#include "saga/plan/call_target.hpp"
+#include "saga/plan/plan_specs.hpp"
 #include "saga/service.hpp"
 #include "saga/unnamed.hpp"
-#include "spi/left_to_caller.hpp"
-#include "spi/places.hpp"
-#include "spi/recall.hpp"
+#include "spi/attachments/handling.hpp"
+#include "spi/attachments/recall.hpp"
 #include "spi/saga_service.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom {
 namespace {
@@ -73,7 +73,7 @@ class SagaBlock final : public AsyncProcessor {
     for (Exchange& exchange : batch) {
       Result<void> done = co_await run_block(exchange, scope);
       // A redelivery of the block for an error of one child would repeat the other actions.
-      LeftToCaller::mark(exchange, scope);
+      Handling::leave_to_caller(exchange, scope);
       if (!done) exchange.fail(std::move(done.error()));
     }
   }

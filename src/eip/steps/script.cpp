@@ -3,7 +3,7 @@
 #include "drom/spi/build_context.hpp"
 #include "eip/unbatched.hpp"
 #include "expr/abilities.hpp"
-#include "spi/postponed.hpp"
+#include "spi/attachments/postponed.hpp"
 #include "spi/sandboxed_expression.hpp"
 
 namespace drom {
@@ -62,7 +62,7 @@ Step make_script(const StepSpec&, const Config& config, BuildContext&) {
 }  // namespace
 
 void register_script_step(Registry& registry) {
-  registry.add(StepInfo{"script", script_spec, make_script, {.has_span = true}});
+  registry.add(StepInfo{"script", script_spec, make_script, {.has_span = true, .copies = true}});
 }
 
 }  // namespace drom

@@ -1,6 +1,6 @@
 // setExchangePattern: decides whether the following sends wait for a reply. Plain.
 #include "drom/spi/build_context.hpp"
-#include "spi/caller.hpp"
+#include "spi/attachments/caller.hpp"
 
 namespace drom {
 namespace {
@@ -41,7 +41,10 @@ Step make_pattern(const StepSpec&, const Config& config, BuildContext&) {
 }  // namespace
 
 void register_set_exchange_pattern_step(Registry& registry) {
-  registry.add(StepInfo{"setExchangePattern", exchange_pattern_spec, make_pattern, {.pure = true}});
+  registry.add(StepInfo{"setExchangePattern",
+                        exchange_pattern_spec,
+                        make_pattern,
+                        {.pure = true, .copies = true, .keeps_body = true}});
 }
 
 }  // namespace drom

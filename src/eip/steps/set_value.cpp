@@ -7,7 +7,7 @@
 #include "config/option_value.hpp"
 #include "eip/send/written_targets.hpp"
 #include "expr/variables.hpp"
-#include "spi/postponed.hpp"
+#include "spi/attachments/postponed.hpp"
 #include "spi/steering.hpp"
 #include "spi/step_support.hpp"
 
@@ -289,9 +289,11 @@ Step make_set_several(const StepSpec& spec, const Config&, BuildContext& context
 }  // namespace
 
 void register_set_value_step(Registry& registry) {
-  registry.add(StepInfo{"setBody", set_body_spec, make_set<ToBody, false>, {.pure = true}});
-  registry.add(StepInfo{"transform", transform_spec, make_set<ToBody, false>, {.pure = true}});
-  const StepTraits sets{.pure = true, .role = StepRole::sets_value};
+  const StepTraits replaces{.pure = true, .copies = true};
+  registry.add(StepInfo{"setBody", set_body_spec, make_set<ToBody, false>, replaces});
+  registry.add(StepInfo{"transform", transform_spec, make_set<ToBody, false>, replaces});
+  const StepTraits sets{
+      .pure = true, .role = StepRole::sets_value, .copies = true, .keeps_body = true};
   registry.add(StepInfo{"setHeader", set_header_spec, make_set<ToHeader, true>, sets});
   registry.add(StepInfo{"setProperty", set_property_spec, make_set<ToProperty, true>, sets});
   registry.add(StepInfo{"setVariable", set_variable_spec, make_set<ToVariable, true>, sets});

@@ -144,7 +144,7 @@ Step make_sort(const StepSpec&, const Config& config, BuildContext& context) {
 }  // namespace
 
 void register_sort_step(Registry& registry) {
-  registry.add(StepInfo{"sort", sort_spec, make_sort});
+  registry.add(StepInfo{"sort", sort_spec, make_sort, {.copies = true, .never_waits = true}});
 }
 
 }  // namespace drom

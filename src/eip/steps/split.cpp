@@ -21,8 +21,8 @@
 #include "model/error_place.hpp"
 #include "model/part_bytes.hpp"
 #include "model/polled_row.hpp"
+#include "spi/attachments/postponed.hpp"
 #include "spi/call_id.hpp"
-#include "spi/postponed.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
@@ -317,7 +317,11 @@ void register_split_step(Registry& registry) {
   registry.add(StepInfo{"split",
                         split_spec,
                         make_split,
-                        {.streams = is_streaming, .has_span = true, .role = StepRole::splits}});
+                        {.streams = is_streaming,
+                         .has_span = true,
+                         .role = StepRole::splits,
+                         .copies = true,
+                         .never_waits = true}});
 }
 
 }  // namespace drom

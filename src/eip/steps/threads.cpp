@@ -156,8 +156,10 @@ Step make_threads(const StepSpec& spec, const Config& config, BuildContext& cont
 }  // namespace
 
 void register_threads_step(Registry& registry) {
-  registry.add(
-      StepInfo{"threads", threads_spec, make_threads, {.takes_rest = true, .has_span = true}});
+  registry.add(StepInfo{"threads",
+                        threads_spec,
+                        make_threads,
+                        {.takes_rest = true, .has_span = true, .keeps_body = true}});
 }
 
 }  // namespace drom

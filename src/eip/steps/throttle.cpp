@@ -5,7 +5,7 @@
 #include "base/refusal.hpp"
 #include "eip/step_samples.hpp"
 #include "rt/completions.hpp"
-#include "spi/held_permits.hpp"
+#include "spi/attachments/held_permits.hpp"
 #include "spi/placement.hpp"
 #include "spi/step_support.hpp"
 
@@ -236,7 +236,10 @@ Step make_throttle(const StepSpec& spec, const Config& config, BuildContext& con
 }  // namespace
 
 void register_throttle_step(Registry& registry) {
-  registry.add(StepInfo{"throttle", throttle_spec, make_throttle, {.has_span = true}});
+  registry.add(StepInfo{"throttle",
+                        throttle_spec,
+                        make_throttle,
+                        {.has_span = true, .copies = true, .keeps_body = true}});
 }
 
 }  // namespace drom

@@ -1,11 +1,11 @@
 // Message Endpoint: `to` sends to a fixed endpoint; the reply, if there is one, becomes the
 // message. Inside `transacted`, sends to the outside wait for the commit (send.hpp).
 #include "eip/send/send.hpp"
-#include "spi/final_unit.hpp"
+#include "spi/load/final_unit.hpp"
+#include "spi/load/send_targets.hpp"
 #include "spi/route_graph.hpp"
-#include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/trail.hpp"
 
 namespace drom {
 namespace {
@@ -91,7 +91,8 @@ Step make_to(const StepSpec& spec, const Config& config, BuildContext& context) 
 }  // namespace
 
 void register_to_step(Registry& registry) {
-  registry.add(StepInfo{"to", to_spec, make_to, {.only_sends = true}});
+  registry.add(
+      StepInfo{"to", to_spec, make_to, {.only_sends = true, .copies = true, .never_waits = true}});
 }
 
 }  // namespace drom

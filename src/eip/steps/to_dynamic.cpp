@@ -26,7 +26,8 @@ Step make_to_d(const StepSpec& spec, const Config& config, BuildContext& context
 }  // namespace
 
 void register_to_dynamic_step(Registry& registry) {
-  registry.add(StepInfo{"toD", to_d_spec, make_to_d, {.only_sends = true, .computes_uri = true}});
+  registry.add(StepInfo{
+      "toD", to_d_spec, make_to_d, {.only_sends = true, .computes_uri = true, .copies = true}});
 }
 
 }  // namespace drom

@@ -17,11 +17,11 @@
 #include "eip/steps/transacted/unit_deadline.hpp"
 #include "model/error_place.hpp"
 #include "rt/route_units.hpp"
-#include "spi/held_permits.hpp"
-#include "spi/places.hpp"
-#include "spi/recall.hpp"
+#include "spi/attachments/held_permits.hpp"
+#include "spi/attachments/recall.hpp"
 #include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace/places.hpp"
 #include "sql/block_plan.hpp"
 
 namespace drom {
@@ -388,11 +388,15 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
 }  // namespace
 
 void register_transacted_step(Registry& registry) {
-  registry.add(
-      StepInfo{"transacted",
-               transacted_spec,
-               make_transacted,
-               {.takes_rest = true, .opens_unit = true, .has_span = true, .in_history = true}});
+  registry.add(StepInfo{"transacted",
+                        transacted_spec,
+                        make_transacted,
+                        {.takes_rest = true,
+                         .opens_unit = true,
+                         .has_span = true,
+                         .in_history = true,
+                         .copies = true,
+                         .keeps_body = true}});
 }
 
 }  // namespace drom

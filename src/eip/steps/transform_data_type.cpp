@@ -150,7 +150,7 @@ Step make_data_type(const StepSpec&, const Config& config, BuildContext& context
 }  // namespace
 
 void register_transform_data_type_step(Registry& registry) {
-  registry.add(StepInfo{"transformDataType", data_type_spec, make_data_type});
+  registry.add(StepInfo{"transformDataType", data_type_spec, make_data_type, {.copies = true}});
 }
 
 }  // namespace drom

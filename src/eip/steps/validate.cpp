@@ -1,5 +1,5 @@
 // validate: fails a message for which a condition does not hold. Plain.
-#include "spi/postponed.hpp"
+#include "spi/attachments/postponed.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -71,7 +71,10 @@ Step make_validate(const StepSpec&, const Config& config, BuildContext& context)
 }  // namespace
 
 void register_validate_step(Registry& registry) {
-  registry.add(StepInfo{"validate", validate_spec, make_validate});
+  registry.add(StepInfo{"validate",
+                        validate_spec,
+                        make_validate,
+                        {.copies = true, .never_waits = true, .keeps_body = true}});
 }
 
 }  // namespace drom

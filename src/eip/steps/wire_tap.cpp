@@ -7,10 +7,10 @@
 #include "eip/send/dynamic_send.hpp"
 #include "rt/completions.hpp"
 #include "spi/background_work.hpp"
-#include "spi/call_sites.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace/trail.hpp"
 #include "spi/trace_context.hpp"
-#include "spi/trail.hpp"
 
 namespace drom {
 namespace {
@@ -202,10 +202,11 @@ Step make_wire_tap(const StepSpec& spec, const Config& config, BuildContext& con
 }  // namespace
 
 void register_wire_tap_step(Registry& registry) {
-  registry.add(StepInfo{"wireTap",
-                        wire_tap_spec,
-                        make_wire_tap,
-                        {.computes_uri = true, .has_span = true, .role = StepRole::taps}});
+  registry.add(
+      StepInfo{"wireTap",
+               wire_tap_spec,
+               make_wire_tap,
+               {.computes_uri = true, .has_span = true, .role = StepRole::taps, .copies = true}});
 }
 
 }  // namespace drom

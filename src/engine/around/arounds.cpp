@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "eip/step_nodes.hpp"
-#include "spi/places.hpp"
 #include "spi/specs/around_specs.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom {
 namespace {

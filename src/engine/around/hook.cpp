@@ -1,7 +1,7 @@
 #include "engine/around/hook.hpp"
 
 #include "base/answer.hpp"
-#include "spi/recall.hpp"
+#include "spi/attachments/recall.hpp"
 #include "spi/trace_context.hpp"
 
 namespace drom {

@@ -1,7 +1,7 @@
 #include "engine/around/on_completion.hpp"
 
 #include "rt/completions.hpp"
-#include "spi/held_permits.hpp"
+#include "spi/attachments/held_permits.hpp"
 #include "spi/trace_context.hpp"
 
 namespace drom {

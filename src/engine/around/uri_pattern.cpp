@@ -5,7 +5,7 @@
 #include "config/option_value.hpp"
 #include "config/secrets.hpp"
 #include "engine/endpoint_options.hpp"
-#include "spi/trail.hpp"
+#include "spi/trace/trail.hpp"
 
 namespace drom {
 

@@ -6,7 +6,7 @@
 #include "engine/endpoint_options.hpp"
 #include "engine/stand_ins.hpp"
 #include "spi/alias.hpp"
-#include "spi/replaced_component.hpp"
+#include "spi/load/replaced_component.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {

@@ -12,7 +12,7 @@
 #include "engine/prepare/java_classes.hpp"
 #include "engine/prepare/walk.hpp"
 #include "engine/stand_ins.hpp"
-#include "spi/failed_beans.hpp"
+#include "spi/load/failed_beans.hpp"
 #include "spi/named_format.hpp"
 #include "spi/placement.hpp"
 

@@ -1,7 +1,7 @@
 #include "engine/prepare/java_classes.hpp"
 
 #include "config/option_value.hpp"
-#include "spi/bean_type_hint.hpp"
+#include "spi/load/bean_type_hint.hpp"
 #include "spi/named_format.hpp"
 #include "sql/sql_server.hpp"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "model/error_place.hpp"
-#include "spi/probe.hpp"
+#include "spi/trace/probe.hpp"
 
 namespace drom {
 namespace {

@@ -1,7 +1,7 @@
 // Begins the ids (spi/call_id.hpp) of the messages that enter one route. Event loop thread only.
 #pragma once
 
-#include "spi/call_sites.hpp"
+#include "spi/load/call_sites.hpp"
 
 namespace drom {
 

@@ -1,7 +1,7 @@
 #include "engine/run/crash_counter.hpp"
 
 #include "config/secrets.hpp"
-#include "spi/rehearsal.hpp"
+#include "spi/test_doubles.hpp"
 #include "spi/unreadable.hpp"
 
 namespace drom {
@@ -28,7 +28,7 @@ bool runs_alone(int64_t crashes) { return judge_crashes(crashes) == AfterCrashes
 std::unique_ptr<Consumer> count_crashes(std::unique_ptr<Consumer> consumer,
                                         const std::string& route, const StepSpec& from,
                                         BuildContext& context) {
-  if (!interface_of<Redelivering>(*consumer) || Rehearsal::of(context)) return consumer;
+  if (!interface_of<Redelivering>(*consumer) || TestDoubles::of(context)) return consumer;
   // The endpoint's own URI can lack the server.
   std::string written(from.text("uri"));
   for (const OptionText& one : from.parameters) written += "&" + one.name + "=" + one.text;

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "spi/capabilities.hpp"
-#include "spi/holders.hpp"
+#include "spi/load/holders.hpp"
 
 namespace drom {
 

@@ -8,9 +8,8 @@
 #include "model/attachment.hpp"
 #include "rt/fair_share.hpp"
 #include "rt/outside.hpp"
+#include "spi/attachments/late_send.hpp"
 #include "spi/forwarding.hpp"
-#include "spi/late_send.hpp"
-#include "spi/reports_reads.hpp"
 
 namespace drom {
 namespace {
@@ -23,7 +22,7 @@ constexpr size_t kTogetherMax = 256;
 constexpr size_t kOneKeyPart = 4;
 // The maximum is short, to resume soon after the source recovers.
 constexpr Backoff kSourceRetry{milliseconds(100), 2, milliseconds(2000)};
-constexpr milliseconds kQuietTime{1000};   // see ReportsReads
+constexpr milliseconds kQuietTime{1000};   // see ConsumerTraits::reports_reads
 constexpr milliseconds kStallReview{100};  // a full window looks for sends that have become slow
 
 Outcome outcome_of(const Exchange& exchange) {
@@ -120,7 +119,7 @@ async<bool> RouteLoop::open_consumer() {
   if (opened) {
     if (!stopping_) counters.state = RouteState::started;
     if (failures_ == 0) counters.trouble.clear();  // of the route's previous start
-    const bool reports = interface_of<ReportsReads>(*consumer_) != nullptr;
+    const bool reports = consumer_->traits().reports_reads;
     if (!reports && !poll_failed_) note_success();
     if (!reports && poll_failed_ && !quiet_) {
       quiet_ = s_.clock.make_alarm();

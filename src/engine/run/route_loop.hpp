@@ -16,8 +16,8 @@
 #include "engine/run/share_limit.hpp"
 #include "machines/keyed_window.hpp"
 #include "rt/task_group.hpp"
+#include "spi/attachments/exchange_transactions.hpp"
 #include "spi/destinations.hpp"
-#include "spi/exchange_transactions.hpp"
 
 namespace drom {
 

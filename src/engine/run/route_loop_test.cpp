@@ -1,5 +1,5 @@
 #include "engine/run/route_loop_fixture.hpp"
-#include "spi/late_send.hpp"
+#include "spi/attachments/late_send.hpp"
 
 namespace drom::loop_test {
 namespace {

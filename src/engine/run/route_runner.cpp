@@ -7,8 +7,8 @@
 #include "model/error_place.hpp"
 #include "rt/completions.hpp"
 #include "spi/arrival.hpp"
+#include "spi/attachments/late_send.hpp"
 #include "spi/call_id.hpp"
-#include "spi/late_send.hpp"
 #include "spi/unreadable.hpp"
 
 namespace drom {
@@ -63,8 +63,14 @@ void RouteRunner::begin(Batch& batch) {
 }
 
 void RouteRunner::count_attempts(OpenSpans& spans, const Batch& batch) const {
-  for (size_t i = 0; attempt_header_ && i < spans.all().size(); ++i)
-    spans.all()[i].attempt = attempt_header_->attempt_of(batch[i]);
+  const auto& [name, first, only_if_kept] = attempt_header_;
+  for (size_t i = 0; !name.empty() && i < spans.all().size(); ++i) {
+    const bool counts = !only_if_kept || batch[i].kept;
+    const Value* const count = counts ? batch[i].message.headers.find(name) : nullptr;
+    const int64_t value = count ? count->to_int().value_or(first) : first;
+    spans.all()[i].attempt =
+        static_cast<int>(std::clamp<int64_t>(value, first, INT_MAX - 1) - first + 1);
+  }
 }
 
 void RouteRunner::report(const Exchange& exchange) const {

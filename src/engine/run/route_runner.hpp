@@ -9,10 +9,10 @@
 
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/endpoint.hpp"
+#include "drom/spi/registry.hpp"
 #include "engine/run/call_origins.hpp"
 #include "engine/run/error_policy.hpp"
-#include "spi/attempt_header.hpp"
-#include "spi/probe.hpp"
+#include "spi/trace/probe.hpp"
 
 namespace drom {
 
@@ -51,7 +51,7 @@ class RouteRunner final : public RouteEntry {
     OpenSpan span;
   };
   // Runs the batch to its end. Exchanges that fail at the last step and have an error handler are
-  // moved to `failed`, for recover(). So are late ones (spi/late_send.hpp).
+  // moved to `failed`, for recover(). So are late ones (spi/attachments/late_send.hpp).
   async<> run_to_send(Batch& batch, std::vector<FailedSend>& failed);
   // Waits until some of the late exchanges of one batch have their outcome.
   async<> await_late(std::vector<FailedSend>& late);
@@ -69,7 +69,7 @@ class RouteRunner final : public RouteEntry {
   void keep_original() { keeps_original_ = true; }
   void set_origins(std::unique_ptr<CallOrigins> origins) { origins_ = std::move(origins); }
   void set_probe(Probe& probe) { probe_ = &probe; }
-  void set_attempt_header(const AttemptHeader* header) { attempt_header_ = header; }
+  void set_attempt_header(AttemptHeader header) { attempt_header_ = std::move(header); }
 
  private:
   Scope scope();
@@ -87,7 +87,7 @@ class RouteRunner final : public RouteEntry {
   std::vector<OnCompletion*> completions_;
   std::unique_ptr<CallOrigins> origins_;  // null: the route sends no ids
   Probe* probe_ = nullptr;
-  const AttemptHeader* attempt_header_ = nullptr;  // null: the source does not count
+  AttemptHeader attempt_header_;
   bool waits_for_scripts_ = false;
   bool chooses_destinations_ = false;
   bool keeps_original_ = false;

@@ -7,7 +7,7 @@
 #include "engine/start_report.hpp"
 #include "rt/wait_list.hpp"
 #include "spi/background_work.hpp"
-#include "spi/route_control.hpp"
+#include "spi/operate/route_control.hpp"
 
 namespace drom {
 

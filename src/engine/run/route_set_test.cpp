@@ -1,4 +1,4 @@
-#include "spi/route_control.hpp"
+#include "spi/operate/route_control.hpp"
 #include "support/engine_fixture.hpp"
 
 namespace drom {

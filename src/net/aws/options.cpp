@@ -2,8 +2,8 @@
 
 #include "net/aws/access.hpp"
 #include "net/aws/names.hpp"
-#include "spi/rehearsal.hpp"
 #include "spi/step_support.hpp"
+#include "spi/test_doubles.hpp"
 
 namespace drom::aws {
 namespace {
@@ -118,7 +118,7 @@ Result<Settings> read_settings(const Config& config, BuildContext& context,
   if (auto chosen = choose_region(config, given, access->region); !chosen) return chosen.error();
   // The machine that runs the routes can have a variable that this one lacks.
   const bool has_region = !access->region.empty();
-  if (!has_region && context.will_start() && !Rehearsal::of(context))
+  if (!has_region && context.will_start() && !TestDoubles::of(context))
     return no_region(ErrorKind::config);
   if (!has_region) access->region = "us-east-1";
   Result<Settings> out = locate(*access, service, url.empty() ? given.endpoint : url);

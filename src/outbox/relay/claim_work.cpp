@@ -313,12 +313,12 @@ class ClaimWork {
 
 std::unique_ptr<Consumer> make_consumer(const OutboxServices& services,
                                         const OutboxOptions& options) {
-  return options.mode == Mode::claim ? make_claim_consumer(services, options)
-                                     : make_log_consumer(services, options);
+  if (options.mode == Mode::claim) return make_claim_consumer(services, options);
+  return make_log_consumer(services, options);
 }
 
-std::unique_ptr<Consumer> make_claim_consumer(const OutboxServices& services,
-                                              const OutboxOptions& options) {
+std::unique_ptr<RelayConsumer> make_claim_consumer(const OutboxServices& services,
+                                                   const OutboxOptions& options) {
   return std::make_unique<RelayDriver<ClaimWork>>(services, options, options.table);
 }
 

@@ -51,7 +51,7 @@ struct TakenRow {
 };
 
 template <class Work>
-class RelayDriver final : public Consumer, public HoldAware, public Monitored {
+class RelayDriver final : public RelayConsumer, public HoldAware {
  public:
   // `table` is the one that Work reads.
   RelayDriver(const OutboxServices& services, const OutboxOptions& options,

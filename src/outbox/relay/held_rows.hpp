@@ -27,7 +27,7 @@ class HeldRows {
   async<Result<void>> settle(std::vector<Receipt> receipts);
   // The relay of the held rows cannot see by itself that the target takes other rows.
   void log_row_settled(bool sent) { target_works_ = sent; }
-  RelayMonitor& monitor() { return dynamic_cast<Monitored&>(*relay_).monitor(); }
+  RelayMonitor& monitor() { return relay_->monitor(); }
   void stop();
   async<> close();
 
@@ -39,7 +39,7 @@ class HeldRows {
   std::string uri_;
   size_t poll_max_;
   Alarm& news_;
-  std::unique_ptr<Consumer> relay_;
+  std::unique_ptr<RelayConsumer> relay_;
   std::unique_ptr<Alarm> room_;  // batch_ is empty
   Batch batch_;
   std::map<std::string, int> out_;  // per key: rows taken and not yet settled

@@ -62,11 +62,4 @@ class RelayMonitor {
   bool lease_down_ = false;
 };
 
-// Implemented by the consumer of a relay.
-class Monitored {
- public:
-  virtual ~Monitored() = default;
-  virtual RelayMonitor& monitor() = 0;
-};
-
 }  // namespace drom::outbox

@@ -84,11 +84,18 @@ struct OutboxServices : Shard {
 
 std::unique_ptr<Producer> make_producer(const OutboxServices& services,
                                         const OutboxOptions& options);
+
+class RelayMonitor;
+class RelayConsumer : public Consumer {
+ public:
+  virtual RelayMonitor& monitor() = 0;
+};
+
 // Creates the relay for the configured mode.
 std::unique_ptr<Consumer> make_consumer(const OutboxServices& services,
                                         const OutboxOptions& options);
-std::unique_ptr<Consumer> make_claim_consumer(const OutboxServices& services,
-                                              const OutboxOptions& options);
+std::unique_ptr<RelayConsumer> make_claim_consumer(const OutboxServices& services,
+                                                   const OutboxOptions& options);
 std::unique_ptr<Consumer> make_log_consumer(const OutboxServices& services,
                                             const OutboxOptions& options);
 

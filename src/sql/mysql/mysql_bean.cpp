@@ -1,6 +1,6 @@
 #include "base/lazy_library.hpp"
 #include "net/stream/tls_options.hpp"
-#include "spi/rehearsal.hpp"
+#include "spi/test_doubles.hpp"
 #include "sql/beans.hpp"
 #include "sql/mysql/mysql_database.hpp"
 
@@ -72,8 +72,8 @@ Result<std::shared_ptr<Database>> make_from(MysqlOptions options,
   if (Result<void> read = read_mysql_login(config, names, context, options); !read)
     return read.error();
   if (Result<void> loaded = load_libraries("mysql"); !loaded) return loaded.error();
-  Rehearsal* const rehearsal = Rehearsal::of(context);
-  if (const auto scratch = rehearsal ? rehearsal->server(options.name, "mysql") : std::nullopt) {
+  TestDoubles* const doubles = TestDoubles::of(context);
+  if (const auto scratch = doubles ? doubles->server(options.name, "mysql") : std::nullopt) {
     if (!*scratch) return scratch->error();
     MysqlOptions own;
     static_cast<ServerOptions&>(own) = options;

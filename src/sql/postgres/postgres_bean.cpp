@@ -1,5 +1,5 @@
 #include "base/lazy_library.hpp"
-#include "spi/rehearsal.hpp"
+#include "spi/test_doubles.hpp"
 #include "sql/beans.hpp"
 #include "sql/postgres/postgres_database.hpp"
 
@@ -57,8 +57,8 @@ Result<std::shared_ptr<Database>> make_postgres_from(
   options.keywords = std::move(keywords);
   if (Result<void> read = read_postgres_login(config, names, context, options); !read)
     return read.error();
-  Rehearsal* const rehearsal = Rehearsal::of(context);
-  if (const auto scratch = rehearsal ? rehearsal->server(name, "postgres") : std::nullopt) {
+  TestDoubles* const doubles = TestDoubles::of(context);
+  if (const auto scratch = doubles ? doubles->server(name, "postgres") : std::nullopt) {
     if (!*scratch) return scratch->error();
     options.url = **scratch;
     options.keywords.clear();

@@ -1,5 +1,5 @@
-// What a connector tells `drom prove` of its server (spi/conduct.hpp) must be what the server does.
-#include "spi/conduct.hpp"
+// What a connector tells `drom prove` of its server (spi/delivery_semantics.hpp) must be what the server does.
+#include "spi/delivery_semantics.hpp"
 
 #include "conformance/connectors/running.hpp"
 #include "spi/forwarding.hpp"
@@ -13,18 +13,19 @@ class ConductTest : public ConnectorTest {};
 TEST_P(ConductTest, RedeliversAndNamesMessagesAsItsModel) {
   Running running(*connector_, queue_);
   BuildContext& context = running.engine().context();
-  const auto conduct_of = [&](const std::string& uri) {
+  const auto semantics_of = [&](const std::string& uri) {
     const auto* const declared = interface_of<Modelled>(*context.endpoint(uri, {}, {}));
-    return declared ? std::optional(declared->conduct()) : std::nullopt;
+    return declared ? std::optional(declared->semantics()) : std::nullopt;
   };
   const ComponentInfo& component = *context.registry().component_of(connector_->source(queue_));
-  const std::optional<Conduct> source = conduct_of(connector_->source(queue_));
+  const std::optional<DeliverySemantics> source = semantics_of(connector_->source(queue_));
   ASSERT_EQ(source.has_value(), !component.stays_in_process() &&
                                     !context.registry().find<LocalComponent>(component.scheme));
   if (!source) return;  // a proof runs the real one
-  const bool calls = source->source == Conduct::Source::caller;
-  EXPECT_EQ(source->source == Conduct::Source::redelivers, connector_->features().keeps);
-  EXPECT_EQ(source->channel, conduct_of(connector_->sink(queue_)).value_or(Conduct()).channel);
+  const bool calls = source->source == DeliverySemantics::Source::caller;
+  EXPECT_EQ(source->source == DeliverySemantics::Source::redelivers, connector_->features().keeps);
+  EXPECT_EQ(source->channel,
+            semantics_of(connector_->sink(queue_)).value_or(DeliverySemantics()).channel);
 
   std::vector<Message> attempts;
   running.out().fail_when(

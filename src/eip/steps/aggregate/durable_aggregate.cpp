@@ -1,9 +1,9 @@
 // The step `aggregate` with a durable repository. A message passes the step when it is stored in its
 // group. Time limits and deliveries work on the store alone, so a restart is no special case.
+#include "drom/rt/unit_of_work.hpp"
 #include "durable/delivery.hpp"
 #include "durable/stored_message.hpp"
 #include "eip/steps/aggregate/group_delivery.hpp"
-#include "spi/shared_unit.hpp"
 
 namespace drom::aggregate {
 namespace {
@@ -164,10 +164,11 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     const std::optional<Exchange> part = with_part_id(exchange);
     Result<std::string> message = durable::store_message(part ? *part : exchange);
     if (!message) return message.error();
-    return std::make_shared<Request>(Request{.key = text,
-                                             .message = std::move(*message),
-                                             .timeout = milliseconds(*timeout),
-                                             .one_of_many = shares_unit(exchange)});
+    return std::make_shared<Request>(
+        Request{.key = text,
+                .message = std::move(*message),
+                .timeout = milliseconds(*timeout),
+                .one_of_many = exchange.unit && exchange.unit->has_parts});
   }
 
   async<> store(Arrivals& arrivals) {

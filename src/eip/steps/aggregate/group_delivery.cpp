@@ -6,7 +6,7 @@
 #include "rt/completions.hpp"
 #include "spi/dead_letter.hpp"
 #include "spi/deliveries.hpp"
-#include "spi/places.hpp"
+#include "spi/trace/places.hpp"
 
 namespace drom::aggregate {
 namespace {

@@ -246,6 +246,8 @@ void register_breaker_configurations(Registry& registry) {
       bean_of<resilience4j_spec>("org.apache.camel.model.Resilience4jConfigurationDefinition"));
   registry.add(bean_of<fault_tolerance_spec>(
       "org.apache.camel.model.FaultToleranceConfigurationDefinition"));
+  registry.allow_copies(PartKind::bean_type, "drom.resilience4jConfiguration");
+  registry.allow_copies(PartKind::bean_type, "drom.faultToleranceConfiguration");
 }
 
 BreakerOptions read_breaker_options(const StepSpec& step, const Config& config,

@@ -8,8 +8,8 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/steps/poll/polled_sources.hpp"
 #include "rt/completions.hpp"
+#include "spi/attachments/recall.hpp"
 #include "spi/background_work.hpp"
-#include "spi/recall.hpp"
 
 namespace drom {
 namespace {

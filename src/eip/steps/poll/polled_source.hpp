@@ -6,7 +6,7 @@
 #include <map>
 
 #include "spi/capabilities.hpp"
-#include "spi/run_services.hpp"
+#include "spi/load/run_services.hpp"
 
 namespace drom {
 

@@ -9,10 +9,10 @@
 #include "observe/samples.hpp"
 #include "rt/completions.hpp"
 #include "rt/wait_list.hpp"
+#include "spi/attachments/held_permits.hpp"
+#include "spi/attachments/required_call.hpp"
 #include "spi/background_work.hpp"
 #include "spi/call_id.hpp"
-#include "spi/held_permits.hpp"
-#include "spi/required_call.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace_context.hpp"
 

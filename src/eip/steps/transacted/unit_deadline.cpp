@@ -5,7 +5,7 @@
 
 #include "drom/rt/unit_of_work.hpp"
 #include "rt/run_all.hpp"
-#include "spi/recall.hpp"
+#include "spi/attachments/recall.hpp"
 
 namespace drom {
 namespace {

@@ -1,0 +1,18 @@
+// What operators are told about the way that a saga has taken. Pure; any thread.
+#pragma once
+
+#include "saga/store/record.hpp"
+
+namespace drom::saga {
+
+// What a choice, wait or split has decided: "when ${body} > 1", "approved", "3 items". Empty for
+// other entries, and before the decision.
+std::string decision_of(const Record& record, size_t step);
+// By Call: each one that was begun, also in an outage, before a crash, and one that is under way.
+std::array<int64_t, 3> attempts_of(const Record& record, size_t step);
+// The signals that have ended the wait, as objects of event, message_id and created_at.
+List signals_of(const Record& record, size_t step);
+// The steps that have begun, in their order, each with its decision: "choice1: otherwise".
+List path_of(const Record& record);
+
+}  // namespace drom::saga

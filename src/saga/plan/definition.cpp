@@ -1,0 +1,118 @@
+#include "saga/plan/definition.hpp"
+
+#include "drom/base/json.hpp"
+
+namespace drom::saga {
+namespace {
+
+constexpr std::pair<const char*, bool Rule::*> kFlags[] = {{"transacted", &Rule::local},
+                                                           {"singleCall", &Rule::single_call},
+                                                           {"forwardOnly", &Rule::forward_only},
+                                                           {"continues", &Rule::goes_on}};
+constexpr int64_t kBranchesMax = 100'000;
+
+// The branches of a rule follow it without a gap, in their order.
+bool fits_behind(const std::vector<Rule>& rules, const Rule& rule) {
+  if (rule.parent == kNone)
+    return rule.branch == 0 && rule.kind != Kind::event && rule.kind != Kind::reminder;
+  size_t at = rules.size() - 1;
+  while (at != kNone && at != rule.parent) at = rules[at].parent;
+  return at != kNone && rule.branch < kBranchesMax && rule.branch + 1 >= rules[at].branches.size();
+}
+
+bool is_whole(const StepText& step, const Rule& rule) {
+  const bool forks = rule.kind == Kind::parallel || rule.kind == Kind::split;
+  const bool decides = rule.kind >= Kind::choice && rule.kind != Kind::parallel;
+  return rule.count > 0 && (!decides || !step.expressions.empty()) &&
+         (!forks || (!rule.branches.empty() && std::ranges::count(rule.branches, kNone) == 0));
+}
+
+}  // namespace
+
+void Definition::add(StepText step, Rule rule) {
+  rule.acts = !step.target(Call::action).empty();
+  rule.undoes = !step.target(Call::compensation).empty();
+  rule.completes = !step.target(Call::completion).empty();
+  rule.computed = rule.kind == Kind::wait && !step.expressions.empty();
+  straight = straight && rule.kind <= Kind::wait && rule.parent == kNone && !rule.computed;
+  steps.push_back(std::move(step));
+  add_rule(rules, std::move(rule));
+}
+
+std::string Definition::text() const {
+  List out;
+  for (size_t i = 0; i < steps.size(); ++i) {
+    const Rule& rule = rules[i];
+    Object step;
+    step.set("name", steps[i].name);
+    for (size_t call = 0; call < kRoles.size(); ++call)
+      if (!steps[i].targets[call].empty()) step.set(kRoles.at(call), steps[i].targets[call]);
+    for (const auto& [name, flag] : kFlags)
+      if (rule.*flag) step.set(name, true);
+    if (rule.attempts_max > 1) step.set("maxAttempts", rule.attempts_max);
+    if (rule.signals > 0) step.set("count", rule.signals);
+    if (rule.timeout) step.set("timeout", rule.timeout->count());
+    if (!straight && rule.kind != Kind::step) step.set("kind", name_of(rule.kind));
+    if (rule.parent != kNone) step.set("in", static_cast<int64_t>(rule.parent));
+    if (rule.branch > 0) step.set("branch", static_cast<int64_t>(rule.branch));
+    if (rule.count > 1) step.set("most", rule.count);
+    if (rule.every.count() > 0) step.set("every", rule.every.count());
+    if (!steps[i].expressions.empty()) step.set("expressions", steps[i].expressions);
+    out.emplace_back(std::move(step));
+  }
+  return to_json(out);
+}
+
+Result<void> Definition::read(std::string_view text) {
+  const Error damaged(ErrorKind::config,
+                      "its definition is missing or damaged, or a later version has written it");
+  const Result<Value> parsed = parse_json(text);
+  if (!parsed || !parsed->is_list()) return damaged;
+  const size_t first = steps.size();
+  for (const Value& item : *parsed->as_list()) {
+    if (!item.is_object()) return damaged;
+    size_t known = 0;
+    const auto field = [&](const char* name) {
+      const Value* const value = item.as_object()->find(name);
+      if (value) ++known;
+      return value ? *value : Value();
+    };
+    StepText step{.name = field("name").to_text()};
+    for (size_t call = 0; call < kRoles.size(); ++call)
+      step.targets[call] = field(kRoles.at(call)).to_text();
+    if (const Value list = field("expressions"); list.is_list()) step.expressions = *list.as_list();
+    Rule rule{.attempts_max = field("maxAttempts").to_int().value_or(1),
+              .signals = field("count").to_int().value_or(0),
+              .parent = static_cast<size_t>(field("in").to_int().value_or(-1)),
+              .branch = static_cast<size_t>(field("branch").to_int().value_or(0)),
+              .count = field("most").to_int().value_or(1),
+              .every = milliseconds(field("every").to_int().value_or(0))};
+    for (const auto& [name, flag] : kFlags) rule.*flag = field(name).to_bool().value_or(false);
+    if (const auto timeout = field("timeout").to_int()) rule.timeout = milliseconds(*timeout);
+    const Value kind = field("kind");
+    if (!kind.is_null() && !read_name(kKindNames, kind, rule.kind)) return damaged;
+    if (known != item.as_object()->size() || !fits_behind(rules, rule)) return damaged;
+    add(std::move(step), rule);
+  }
+  for (size_t i = first; i < steps.size(); ++i)
+    if (!is_whole(steps[i], rules[i])) return damaged;
+  return {};
+}
+
+bool Definition::waits() const {
+  return std::ranges::any_of(rules, [](const Rule& rule) { return rule.signals > 0; });
+}
+
+size_t Definition::find(std::string_view name) const {
+  const auto found = std::ranges::find(steps, name, &StepText::name);
+  return found == steps.end() ? kNone : static_cast<size_t>(found - steps.begin());
+}
+
+size_t Definition::splits_around(size_t rule) const {
+  size_t out = 0;
+  for (size_t at = rules[rule].parent; at != kNone; at = rules[at].parent)
+    out += rules[at].kind == Kind::split ? 1U : 0U;
+  return out;
+}
+
+}  // namespace drom::saga

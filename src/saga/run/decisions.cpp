@@ -1,0 +1,110 @@
+#include "saga/run/decisions.hpp"
+
+#include "base/moment.hpp"
+
+namespace drom::saga {
+namespace {
+
+// A list is never guessed: cutting a text, or skipping a misspelt field, would book the wrong things.
+Result<void> check_items(const Value& items, const Record& record) {
+  if (items.is_null())
+    return Error(ErrorKind::data, "the list to split has no value",
+                 "if it is optional, put the split in a filter");
+  if (!items.is_list())
+    return Error(ErrorKind::data,
+                 "the value to split is " + std::string(to_string(items.kind())) + ", not a list",
+                 "unmarshal the message first, or cut a text with tokenize");
+  const size_t count = items.as_list()->size();
+  if (count <= kItemsMax && record.state.entries.size() + count <= kEntriesMax) return {};
+  return Error(ErrorKind::data,
+               "the list has " + std::to_string(count) +
+                   " items; a split of a saga takes 10,000, and a saga 100,000 steps",
+               "start a saga for each part of the list");
+}
+
+// As milliseconds, the seconds since 1970 of these years are about three weeks. Whole hours indicate
+// such a duration.
+Value as_moment_if_seconds(const Value& deadline, WallTime now) {
+  constexpr std::chrono::seconds kNear = std::chrono::years(10);
+  const int64_t number = deadline.to_int().value_or(0);
+  const auto today = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
+  if (number % 3'600'000 == 0 ||
+      number < std::max((today - kNear).count(), int64_t{1'000'000'000}) ||
+      number > (today + kNear).count())
+    return deadline;
+  return WallTime(std::chrono::seconds(number));
+}
+
+// An error has changed nothing.
+Result<Messages::Output> decide_one(Node& node, Record& record, Messages& messages, size_t step) {
+  const Result<Exchange> input = messages.input(step);
+  if (!input) return input.error();
+  const Rule& rule = record.rule(step);
+  const StepText& text = record.text(step);
+  const EvalScope scope{node.shard.env, record.address.name, text.name};
+  Machine machine = record.machine(node.options.policy);
+  Result<Messages::Output> out = Messages::Output();
+  if (rule.kind == Kind::choice) {
+    size_t branch = 0;
+    for (; branch < text.expressions.size() && !text.expressions[branch].is_null(); ++branch) {
+      const Result<bool> holds =
+          node.expressions.at(text.expressions[branch]).matches(*input, scope);
+      if (!holds) return holds.error();
+      if (*holds) break;
+    }
+    machine.chose(step, branch < text.expressions.size() ? branch : kNone);
+    return out;
+  }
+  const Result<Value> value = node.expressions.at(text.expressions.at(0)).evaluate(*input, scope);
+  if (!value) return value.error();
+  if (rule.kind == Kind::wait) {
+    const Result<milliseconds> left = time_left(*value, rule.timeout, node.shard.clock.wall());
+    if (!left) return left.error();
+    machine.arm(step, *left);
+  } else if (rule.kind == Kind::split) {
+    if (const Result<void> fits = check_items(*value, record); !fits) return fits.error();
+    out = messages.of_split(step, *value);
+    if (out) machine.split_into(step, value->as_list()->size());
+  } else if (rule.kind == Kind::reject) {
+    record.step_errors[step] = value->to_text();
+    record.news = record.error = std::string(kRejected) + value->to_text();
+    machine.rejected(step);
+  } else {
+    out = messages.of_result(step, *value);
+    if (out) machine.succeeded({Call::action, step});
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<void> decide_pending(Node& node, Record& record, Messages& messages) {
+  while (const std::optional<size_t> step = record.view().pending()) {
+    const Result<Messages::Output> output = decide_one(node, record, messages, *step);
+    if (!output) {
+      record.step_errors[*step] = output.error().message();
+      record.error = record.name(*step) + ": " + output.error().message();
+      record.machine(node.options.policy).undecidable(*step);
+      node.shard.log.warn(record.address.name,
+                          "saga " + record.title() + " has failed at " + record.error);
+    }
+    Result<void> handed = messages.hand_on(output ? *output : Messages::Output());
+    if (!handed) return handed;
+  }
+  return {};
+}
+
+Result<milliseconds> time_left(const Value& deadline, std::optional<milliseconds> timeout,
+                               WallTime now) {
+  const bool missing = deadline.is_null() || deadline == "";
+  if (missing && timeout) return *timeout;
+  if (missing)
+    return Error(ErrorKind::data, "the deadline has no value",
+                 "add a `timeout` for the messages that have none");
+  Result<milliseconds> left = time_until(as_moment_if_seconds(deadline, now), now);
+  if (!left) left.error().what = "the deadline cannot be read: " + left.error().what;
+  if (!left) return left;
+  return std::clamp(*left, milliseconds(0), timeout.value_or(kTimeoutMax));
+}
+
+}  // namespace drom::saga

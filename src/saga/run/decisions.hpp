@@ -1,0 +1,20 @@
+// Evaluates what the machine leaves to its driver: conditions, lists, deadlines, reasons and the
+// result. The decisions are committed with the step before them. Event loop thread only.
+#pragma once
+
+#include "saga/run/messages.hpp"
+#include "saga/run/node.hpp"
+
+namespace drom::saga {
+
+inline constexpr size_t kItemsMax = 10'000;     // of one split
+inline constexpr size_t kEntriesMax = 100'000;  // of a saga with splits
+
+// Decides until nothing is pending. An expression that fails is a failure of its step.
+Result<void> decide_pending(Node& node, Record& record, Messages& messages);
+
+// The earlier of `timeout` and `deadline`, which is a duration or a point in time.
+Result<milliseconds> time_left(const Value& deadline, std::optional<milliseconds> timeout,
+                               WallTime now);
+
+}  // namespace drom::saga

@@ -1,0 +1,442 @@
+#include "saga/run/recovery.hpp"
+
+#include "saga/run/run.hpp"
+#include "saga/run/stranded.hpp"
+
+namespace drom::saga {
+namespace {
+
+using durable::integer;
+
+constexpr milliseconds kTurnPoll{100};
+constexpr milliseconds kCloseLimit{2000};
+constexpr milliseconds kStandInAfter{200};
+constexpr int64_t kPurgeChunk = 500;
+constexpr size_t kUnfitMax = 10'000;
+constexpr size_t kClosedSitesMax = 200;  // in one statement
+
+// Any process takes the sagas of a dead runner, without waiting for its buckets. So it does with
+// long overdue alarms, because the owner of their bucket can be an older program.
+constexpr const char* kDue =
+    R"(SELECT id, version, runner, deadline_at - {now}, name, step, status, signals
+FROM drom_saga AS s WHERE service = $1{text} AND wake_at <= {now} AND (runner = $2{text} OR
+  CASE WHEN runner IS NULL THEN {mine} OR wake_at < {now} - $4{bigint} ELSE NOT {alive} END)
+AND (deadline_at <= {now} OR NOT ({closed})) AND {owned}{not_left} ORDER BY wake_at {LIMIT $6{bigint}})";
+constexpr const char* kNext =
+    "SELECT wake_at - {now} FROM drom_saga WHERE service = $1{text} AND wake_at > {now} "
+    "ORDER BY wake_at {LIMIT 1}";
+constexpr const char* kSignalled =
+    R"(SELECT s.id, s.version, NULL, NULL, s.name, s.step, s.status, 0
+FROM (SELECT * FROM drom_saga_event WHERE {owned}) AS e
+JOIN drom_saga AS s ON s.name = e.name AND s.correlation = e.correlation AND s.service = e.service
+JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.step = e.event AND t.state = 'intended'
+WHERE e.service = $1{text} AND s.ended_at IS NULL AND s.signals > 0 AND s.runner IS NULL{not_left}
+GROUP BY s.id, s.version, s.name, s.step, s.status, s.signals, e.event, t.doubt
+HAVING count(*) >= s.signals AND count(*) >= t.doubt {LIMIT $2{bigint}})";
+constexpr const char* kCensus =
+    "SELECT name, status, count(*), {now} - min(created_at), {now} - min(wake_at), definition "
+    "FROM drom_saga WHERE service = $1{text} AND ended_at IS NULL GROUP BY name, status, definition";
+constexpr const char* kDropSignals = R"(DELETE FROM drom_saga_event
+WHERE service = $1{text} AND {owned} AND created_at < {now} - $2{bigint} AND NOT EXISTS (
+  SELECT 1 FROM drom_saga AS s WHERE s.name = drom_saga_event.name AND s.correlation = drom_saga_event.correlation
+    AND s.service = $1{text} AND s.ended_at IS NULL))";
+// One open saga for each definition, and for each kind of block.
+constexpr const char* kKinds = R"(SELECT min(s.id), s.name, count(DISTINCT s.id), s.definition
+FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON s.definition = '' AND t.saga_id = s.id AND t.seq >= 0
+WHERE s.service = $1{text} AND s.ended_at IS NULL
+GROUP BY s.name, s.definition, t.targets, CASE WHEN s.definition = '' THEN s.options END)";
+
+void look_when_open(Node& node, const Site& site) {
+  if (site.paused_until() > node.shard.clock.steady()) {
+    node.next_look = std::min(node.next_look, site.paused_until());
+  } else {
+    node.backlog = true;
+  }
+}
+
+// Fills in {owned}, and {not_left} for the sagas `s`.
+sql::Command of_owned(const Node& node, sql::Command command, Ownership::Rows rows) {
+  const std::string owned = node.ownership.condition(node.store.syntax(), rows, command.params);
+  std::string not_left;
+  if (command.sql.find("{not_left}") != std::string::npos) {
+    for (const auto& [name, hash] : node.left) {
+      not_left += " AND NOT (s.name = " + bind_text(node.store.syntax(), name, command.params);
+      not_left +=
+          " AND s.definition = " + bind_text(node.store.syntax(), hash, command.params) + ")";
+    }
+  }
+  command.sql = sql::fill(std::move(command.sql), {{"owned", owned}, {"not_left", not_left}});
+  return command;
+}
+
+}  // namespace
+
+Recovery::Recovery(Node& node)
+    : node_(node),
+      due_sql_(durable::statement(
+          node.store.syntax(), kDue,
+          {{"mine", node.store.syntax().in_ids("bucket", "$3")},
+           {"alive", durable::is_alive(node.store.syntax(), "$5", "s.runner")}})),
+      definitions_(node),
+      rollout_(node),
+      closing_(node.shard.clock.make_alarm()),
+      loop_(node.shard.clock, node.shard.log,
+            {.round = [this] { return round(); },
+             .category = node.options.service,
+             .failure = "open sagas wait: ",
+             .wait = [&node](milliseconds limit) { return node.owner.wait(limit); }}),
+      tasks_(node.shard.io, node.shard.clock, node.shard.log) {}
+
+async<Result<void>> Recovery::open() {
+  node_.ownership.resolve();
+  Result<void> done = co_await durable::prepare(node_.store.database(), tables(),
+                                                node_.options.create_tables, "drom saga init");
+  if (done) done = co_await definitions_.keep();
+  if (done) done = co_await check_open_sagas();
+  if (done) done = co_await node_.owner.open();
+  if (!share_)
+    share_.emplace(node_.store.database(), node_.shard,
+                   durable::BucketOwner::Options{
+                       .resource = node_.owner.resource() + "/" + node_.ownership.fingerprint(),
+                       .table = "drom_saga",
+                       .lease = node_.options.lease});
+  if (done) done = co_await share_->open();
+  if (!done) co_return done;
+  const Result<bool> published = co_await rollout_.publish();
+  co_return published ? done : published.error();
+}
+
+async<Result<void>> Recovery::check_open_sagas() {
+  const sql::Command select = node_.store.command(kKinds, {node_.options.service});
+  const Result<sql::Rows> kinds = co_await node_.store.query(select);
+  if (!kinds) co_return kinds.error();
+  std::map<std::string, int64_t> foreign;
+  std::set<SagaKind> open;
+  for (const List& row : kinds->rows) {
+    const std::string name = row[1].to_text();
+    open.emplace(name, row[3].to_text());
+    Result<Record> saga = Record();
+    const bool may_own = node_.ownership.may_own(name, row[3].raw().empty());
+    if (may_own) saga = co_await node_.store.load(row[0].to_text(), nullptr, false);
+    if (!may_own || (saga && !node_.ownership.owns(*saga))) {
+      // A saga of blocks is in the row of each of its steps.
+      int64_t& count = foreign[name];
+      count = row[3].raw().empty() ? std::max(count, integer(row[2])) : count + integer(row[2]);
+      if (row[3].raw().empty()) rollout_.leave_block(row[0].to_text());
+      continue;
+    }
+    Result<void> fit = saga ? rollout_.can_finish(name, *saga->definition) : saga.error();
+    if (fit) continue;
+    Result<bool> later = false;
+    if (saga) later = co_await rollout_.is_later(name, saga->definition);
+    if (!later) co_return later.error();
+    if (*later && saga->is_block()) {
+      rollout_.leave_block(saga->id);
+      node_.shard.log.warn(node_.options.service,
+                           "sagas like " + saga->id + " of '" + name +
+                               "' are left to other processes: " + fit.error().what);
+    }
+    if (*later) continue;
+    if (fit.error().kind == ErrorKind::config && !saga)
+      fit.error().hint = "use the version that began it, or end it with `drom saga abandon`";
+    fit.error().what = "cannot finish the open saga " + row[0].to_text() + " of '" +
+                       row[1].to_text() + "' (" + row[2].to_text() +
+                       " of its kind): " + fit.error().what;
+    co_return fit;
+  }
+  for (const auto& [name, count] : foreign) report_undefined(node_, name, count);
+  co_return co_await rollout_.review(std::move(open));
+}
+
+async<Result<void>> Recovery::start() {
+  if (!tasks_.empty()) co_return Result<void>();
+  tasks_.spawn("saga", loop_.run());
+  tasks_.spawn("saga", report_stranded_services(node_, *closing_));
+  co_return Result<void>();
+}
+
+async<> Recovery::close() {
+  loop_.stop();
+  closing_->ring();
+  node_.owner.wake();
+  if (node_.interrupted || !node_.held.empty()) tasks_.spawn("saga", mark_stopped());
+  co_await tasks_.stop(kCloseLimit, kCloseLimit);
+  if (share_) co_await share_->close();
+  co_await node_.owner.close();
+}
+
+async<> Recovery::mark_stopped() {
+  const sql::Command update = node_.store.command(
+      "UPDATE drom_saga SET runner = $1{text} WHERE wake_at <= {now} AND runner = $2{text}",
+      {kStoppedRunner, node_.owner.id()});
+  // After a failure the stop counts as one crash.
+  [[maybe_unused]] const Result<sql::Rows> marked = co_await node_.store.query(update);
+}
+
+std::string Recovery::trouble() const {
+  if (!loop_.last_error().empty()) return loop_.last_error();
+  return share_ && node_.owner.trouble().empty() ? share_->trouble() : node_.owner.trouble();
+}
+
+async<Result<milliseconds>> Recovery::round() {
+  if (node_.engine.stopping()) co_return milliseconds::max();
+  const Clock& clock = node_.shard.clock;
+  if (node_.next_look <= clock.steady()) node_.next_look = SteadyTime::max();
+  Result<void> done;
+  // The leases miss a short step back, but a failover also shows as an error or a conflict.
+  if (steps_back_ != node_.owner.steps_back() || !loop_.last_error().empty() ||
+      (conflicts_ != node_.counts.conflicts && chores_at_ <= clock.steady()))
+    done = co_await check_commits();
+  if (done) done = co_await look();
+  if (done && chores_at_ <= clock.steady()) done = co_await chores();
+  if (done && purging_) done = co_await purge();
+  if (!done) co_return done.error();
+  if (node_.next_look == SteadyTime::max()) co_return milliseconds::max();
+  const auto pause = std::chrono::ceil<milliseconds>(node_.next_look - clock.steady());
+  co_return std::max(pause, milliseconds(1));
+}
+
+async<Result<void>> Recovery::check_commits() {
+  conflicts_ = node_.counts.conflicts;
+  if (std::exchange(steps_back_, node_.owner.steps_back()) != node_.owner.steps_back()) {
+    unfit_.clear();
+    suspects_.clear();
+    definitions_.doubt();
+    chores_at_ = {};
+  }
+  // Half of it leaves time for the check itself.
+  const milliseconds kept = node_.options.retention / 2;
+  const bool for_ever = node_.options.retention.count() == 0;
+  return node_.commits.report(node_.store,
+                              for_ever ? SteadyTime::min() : node_.shard.clock.steady() - kept,
+                              node_.shard.log);
+}
+
+// Enough rows to find work behind those that are passed over.
+int64_t Recovery::limit() const {
+  return static_cast<int64_t>(node_.held.size() + unfit_.size() + suspects_.size() +
+                              node_.options.recoveries_max + 1);
+}
+
+// Leaves out the sagas whose site is full or paused. They wait in the table, unread and unwritten.
+// A pause does not hold back those with kRetryOrdered.
+sql::Command Recovery::select_due() const {
+  const sql::Syntax& syntax = node_.store.syntax();
+  const SteadyTime now = node_.shard.clock.steady();
+  List params{node_.options.service,
+              node_.owner.id(),
+              sql::id_list(syntax.dialect, share_->serving()),
+              (rollout_.stands_in() ? kStandInAfter : 2 * node_.options.lease).count(),
+              node_.owner.lease_name(),
+              limit()};
+  std::string closed = "1 = 0";
+  size_t count = 0;
+  for (const auto& [key, site] : node_.sites) {
+    if (site.admits(node_.options.recoveries_max, now) || ++count > kClosedSitesMax) continue;
+    closed += " OR (name = " + bind_text(syntax, key[0], params);
+    closed += " AND (coalesce(step, '') = " + bind_text(syntax, key[1], params);
+    closed += " OR substr(coalesce(step, ''), 1, " + std::to_string(key[1].size() + 1) + ") = ";
+    closed += bind_text(syntax, key[1] + "[", params) + ")";
+    if (!site.full(node_.options.recoveries_max)) closed += " AND signals >= 0";
+    closed += " AND status = " + bind_text(syntax, key[2], params) + ")";
+    look_when_open(node_, site);
+  }
+  return of_owned(node_, {sql::fill(due_sql_, {{"closed", closed}}), std::move(params)},
+                  Ownership::Rows::blocks);
+}
+
+async<Result<void>> Recovery::look() {
+  Store& store = node_.store;
+  const auto look_in = [this](const Value& ms) {
+    if (integer(ms) > 0)
+      node_.next_look =
+          std::min(node_.next_look, node_.shard.clock.steady() + milliseconds(integer(ms)));
+  };
+  // The next alarm is read first, so none falls between the two statements.
+  const sql::Command select_next = store.command(kNext, {node_.options.service});
+  const Result<sql::Rows> next = co_await store.query(select_next);
+  if (!next) co_return next.error();
+  for (const List& row : next->rows) look_in(row[0]);
+  const int64_t wanted = limit();
+  const sql::Command select = select_due();
+  const Result<sql::Rows> due = co_await store.query(select);
+  if (!due) co_return due.error();
+  const size_t running = running_.size();
+  bool all_placed = true;
+  for (const List& row : due->rows) {
+    look_in(row[3]);
+    const bool under_way =
+        row[2].raw() == node_.owner.id() && node_.held.contains(row[0].to_text());
+    // A deadline does not wait for a call that hangs.
+    if (!under_way || row[3].to_int().value_or(1) <= 0) all_placed = resume(row) && all_placed;
+  }
+  // More sagas can be behind these rows, and the next look leaves out the sites that are full.
+  const bool more = !all_placed || std::ssize(due->rows) == wanted;
+  if (running_.size() > running && more && !failing_) node_.owner.wake();
+  co_return Result<void>();
+}
+
+bool Recovery::resume(const List& row) {
+  const Version saga(row[0].to_text(), integer(row[1]));
+  if (node_.engine.stopping() || unfit_.contains(saga) || running_.contains(saga)) return true;
+  const SteadyTime now = node_.shard.clock.steady();
+  const bool timed_out = row[3].to_int().value_or(1) <= 0;
+  Site& site =
+      node_.sites[timed_out ? SiteKey()
+                            : SiteKey{row[4].to_text(), std::string(rule_name(row[5].raw())),
+                                      row[6].to_text()}];
+  const bool ordered = integer(row[7]) == kRetryOrdered;
+  if (ordered ? site.full(node_.options.recoveries_max)
+              : !site.admits(node_.options.recoveries_max, now)) {
+    look_when_open(node_, site);
+    return false;
+  }
+  CrashGate::Held turn;
+  if (const auto suspect = suspects_.find(saga); suspect != suspects_.end() && !timed_out) {
+    if (now >= suspect->second) turn = node_.suspects.admit(0, now).turn;
+    if (!turn) {
+      node_.next_look = std::min(node_.next_look, std::max(suspect->second, now + kTurnPoll));
+      return true;
+    }
+  }
+  suspects_.erase(saga);
+  Record record;
+  record.id = saga.first;
+  auto run = std::make_shared<Run>(node_, std::move(record));
+  run->place = std::make_unique<Place>(node_, site);
+  run->turn = std::move(turn);
+  running_.insert(saga);
+  node_.background.tasks.spawn("saga", drive(saga, std::move(run)));
+  return true;
+}
+
+async<> Recovery::drive(Version saga, std::shared_ptr<Run> run) {
+  const Result<void> driven = co_await run->drive(saga.second);
+  running_.erase(saga);
+  if (run->turn_from) {
+    if (suspects_.size() >= kUnfitMax) suspects_.clear();
+    suspects_[saga] = *run->turn_from;
+    node_.look_at(*run->turn_from);
+  }
+  failing_ = !driven;
+  if (driven) co_return;
+  // While runs fail at once, the next look must not come at once.
+  node_.backlog = false;
+  const Error& error = driven.error();
+  if (unfit_.size() >= kUnfitMax) unfit_.clear();
+  if (error.kind == ErrorKind::config || error.kind == ErrorKind::data) unfit_.insert(saga);
+  if (run->record.definition && run->record.is_block() && !node_.can_run(run->record))
+    rollout_.leave_block(saga.first);
+  if (std::exchange(last_warning_, error.what) != error.what)
+    node_.shard.log.warn(node_.options.service,
+                         "saga " + saga.first + " cannot go on here: " + error.message());
+}
+
+async<Result<void>> Recovery::take_census() {
+  const sql::Command count = node_.store.command(kCensus, {node_.options.service});
+  Result<sql::Rows> counted = co_await node_.store.query(count);
+  if (!counted) co_return counted.error();
+  census_ = std::move(counted->rows);
+  std::set<SagaKind> open;
+  for (const List& row : census_) open.emplace(row[0].to_text(), row[5].to_text());
+  Result<void> reviewed = co_await rollout_.review(std::move(open));
+  if (!reviewed) co_return reviewed;
+  const Result<bool> unknown = co_await rollout_.publish();
+  if (!unknown) co_return unknown.error();
+  if (*unknown) definitions_.doubt();
+  co_return Result<void>();
+}
+
+async<Result<void>> Recovery::chores() {
+  Store& store = node_.store;
+  const SteadyTime begin = node_.shard.clock.steady();
+  node_.resting.forget_old(begin);
+  const sql::Command select = of_owned(
+      node_, store.command(kSignalled, {node_.options.service, limit()}), Ownership::Rows::named);
+  const Result<sql::Rows> signalled = co_await store.query(select);
+  if (!signalled) co_return signalled.error();
+  for (const List& row : signalled->rows) resume(row);
+  Result<void> counted = co_await take_census();
+  if (!counted) co_return counted;
+  // These statements read all open sagas, so they get a twentieth of the time at most.
+  chores_at_ = begin + std::max<nanoseconds>(node_.options.lease / 2,
+                                             20 * (node_.shard.clock.steady() - begin));
+  const Result<void> tended = co_await definitions_.tend(share_->holds(0));
+  if (!tended || !share_->holds(0)) co_return tended;
+  const sql::Command drop = of_owned(
+      node_,
+      store.command(kDropSignals, {node_.options.service, node_.options.keep_signals.count()}),
+      Ownership::Rows::named);
+  const Result<sql::Rows> dropped = co_await store.query(drop);
+  if (!dropped) co_return dropped.error();
+  node_.counts.dropped += static_cast<uint64_t>(dropped->affected);
+  purging_ = node_.options.retention.count() > 0;
+  co_return Result<void>();
+}
+
+// One chunk, so that due sagas do not wait for a long purge.
+async<Result<void>> Recovery::purge() {
+  Store& store = node_.store;
+  // Another program can have another retention.
+  const sql::Command select = of_owned(
+      node_,
+      store.command(
+          "SELECT id FROM drom_saga WHERE service = $1{text} AND ended_at < {now} - $2{bigint} "
+          "AND {owned} ORDER BY ended_at {LIMIT $3{bigint}}",
+          {node_.options.service, node_.options.retention.count(), kPurgeChunk}),
+      Ownership::Rows::blocks);
+  const Result<sql::Rows> old = co_await store.query(select);
+  if (!old) co_return old.error();
+  purging_ = std::ssize(old->rows) == kPurgeChunk;
+  if (old->rows.empty()) co_return Result<void>();
+  std::vector<sql::Command> commands;
+  for (const List& row : old->rows) {
+    // The database can have gone back to when the saga was open.
+    commands.push_back(store.command(
+        "DELETE FROM drom_saga WHERE id = $1{text} AND ended_at + 0 IS NOT NULL", row));
+    commands.push_back(
+        store.command("DELETE FROM drom_saga_step WHERE saga_id = $1{text} AND "
+                      "NOT EXISTS (SELECT 1 FROM drom_saga WHERE id = $1{text})",
+                      row));
+  }
+  const Result<std::vector<sql::Rows>> deleted = co_await store.run(std::move(commands), nullptr);
+  if (!deleted) co_return deleted.error();
+  if (purging_) node_.owner.wake();
+  co_return Result<void>();
+}
+
+void Recovery::read(Samples& out, const Labels& labels) const {
+  int64_t open = 0, stuck = 0, oldest = 0, lag = 0;
+  std::map<std::pair<std::string, std::string>, int64_t> by_status;
+  for (const List& row : census_) {
+    by_status[{row[0].to_text(), row[1].to_text()}] += integer(row[2]);
+    open += integer(row[2]);
+    if (row[1].raw().ends_with("_failed")) stuck += integer(row[2]);
+    oldest = std::max(oldest, integer(row[3]));
+    lag = std::max(lag, integer(row[4]));
+  }
+  for (const auto& [key, count] : by_status) {
+    Labels own = labels;
+    own.emplace_back("name", key.first);
+    own.emplace_back("status", key.second);
+    out.add(own, {{"drom_saga_sagas", "Open sagas by name and status.", count}});
+  }
+  const auto& counts = node_.counts;
+  out.add(
+      labels,
+      {{"drom_saga_open", "Sagas that have not finished.", open},
+       {"drom_saga_parked", "Sagas that wait for an operator.", stuck},
+       {"drom_saga_oldest_seconds", "Age of the oldest open saga.", milliseconds(oldest)},
+       {"drom_saga_lag_seconds", "How long the oldest due call has been due.", milliseconds(lag)},
+       {"drom_saga_completed_total", "Sagas that were completed.", counts.completed},
+       {"drom_saga_compensated_total", "Sagas that were compensated.", counts.compensated},
+       {"drom_saga_failed_total", "Sagas with a call that was given up.", counts.failed},
+       {"drom_saga_timeouts_total", "Sagas whose timeout passed.", counts.timeouts},
+       {"drom_saga_retries_total", "Repeated calls.", counts.retries},
+       {"drom_saga_recovered_total", "Sagas that were taken up after an interruption.",
+        counts.recovered},
+       {"drom_saga_conflicts_total", "Commits that lost the version check.", counts.conflicts},
+       {"drom_saga_signals_dropped_total", "Signals that found no open saga.", counts.dropped}});
+}
+
+}  // namespace drom::saga

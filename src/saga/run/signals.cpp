@@ -1,0 +1,254 @@
+#include "saga/run/signals.hpp"
+
+#include "durable/stored_message.hpp"
+#include "saga/plan/plan_specs.hpp"
+#include "saga/run/blocks.hpp"
+#include "saga/run/run.hpp"
+
+namespace drom::saga {
+namespace {
+
+constexpr std::string_view kStatusHeader = "SagaStatus";
+constexpr std::string_view kSignalHeader = "SagaSignal";
+constexpr std::string_view kAccepted = "accepted", kDuplicate = "duplicate", kLate = "late";
+constexpr std::string_view kUnmatched = "unmatched";
+
+// Signals beyond those that a wait can take are not stored, nor is one whose rival was first.
+constexpr const char* kSignal = R"({insert} drom_saga_event
+  (service, name, correlation, event, message_id, body, created_at)
+SELECT $1{text}, $2{text}, $3{text}, $4{text}, $5{text}, $6{bytea}, {now}
+FROM (SELECT count(*) AS n FROM drom_saga_event WHERE service = $1{text} AND name = $2{text}
+  AND correlation = $3{text} AND event = $4{text}) AS known WHERE known.n < $7{bigint}{first}{unless_known})";
+
+// Holds back the saga's next commit until the signal is committed. A timeout of the wait that has
+// already looked for signals loses its version check, so an accepted signal is never too late.
+// With branches the timeout takes this lock instead, and $3 is 0.
+// It goes by the id, as all writers do: in MariaDB, locks through two indexes can deadlock.
+constexpr const char* kLockForSignal = R"(UPDATE drom_saga
+SET version = version + CASE WHEN status = 'waiting' AND step = $2{text} AND wake_at IS NOT NULL
+  THEN $3{bigint} ELSE 0 END
+WHERE id = $1{text})";
+constexpr const char* kWaitState = R"(SELECT s.status, s.deadline_at - {now}, t.state, t.error
+FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.step = $2{text}
+WHERE s.id = $1{text})";
+
+constexpr const char* kRival = R"(SELECT 1 FROM drom_saga_event WHERE service = $1{text} AND
+  name = $2{text} AND correlation = $3{text} AND event IN ({rivals}))";
+constexpr const char* kStanding =
+    R"(SELECT s.id, s.status, s.step, s.last_error, t.state, t.error, t.input
+FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.state IN ('rejected', 'result')
+WHERE s.service = $1{text} AND s.name = $2{text} AND s.correlation = $3{text})";
+
+// The other events of the same wait, as a list for SQL; empty if there are none.
+std::string rivals_of(const Definition& saga, const std::string& event, const sql::Syntax& syntax,
+                      List& params) {
+  const std::string_view name = rule_name(event);
+  const size_t own = saga.find(name);
+  if (own == kNone || saga.rules[own].kind != Kind::event) return {};
+  std::string out;
+  for (const size_t other : saga.rules[saga.rules[own].parent].branches)
+    if (other != own && other != kNone && saga.rules[other].kind == Kind::event)
+      out += (out.empty() ? "" : ", ") +
+             bind_text(syntax, saga.steps[other].name + event.substr(name.size()), params);
+  return out;
+}
+
+// Locks the saga, stores the signal, looks for a rival if it can have one, and reads kWaitState.
+std::vector<sql::Command> signal_commands(Store& store, const Address& at, const std::string& id,
+                                          const Definition* saga, const Signal& signal,
+                                          Value body) {
+  const List wait{id, signal.event};
+  sql::Command insert = store.command(kSignal, {at.service, at.name, at.correlation, signal.event,
+                                                signal.message_id, std::move(body), kSignalsMax});
+  sql::Command rival = store.command(kRival, {at.service, at.name, at.correlation});
+  const auto with_rivals = [&](List& params) {
+    const std::string list = saga ? rivals_of(*saga, signal.event, store.syntax(), params) : "";
+    return list.empty() ? list : sql::fill(rival.sql, {{"rivals", list}});
+  };
+  const std::string lost = with_rivals(insert.params);
+  insert.sql = sql::fill(std::move(insert.sql),
+                         {{"first", lost.empty() ? "" : " AND NOT EXISTS (" + lost + ")"}});
+  rival.sql = with_rivals(rival.params);
+  std::vector<sql::Command> out{
+      store.command(kLockForSignal, {id, signal.event, saga && !saga->straight ? 0 : 1}),
+      std::move(insert)};
+  if (!lost.empty()) out.push_back(std::move(rival));
+  out.push_back(store.command(kWaitState, wait));
+  return out;
+}
+
+// `saga` is the row of kWaitState.
+std::string_view outcome_of_signal(const List& saga, bool stored, bool beaten) {
+  if (beaten || saga[2].raw() == name_of(Mark::skipped)) return kLate;
+  // Only a timeout leaves an error at a wait. The repetition of a signal that was taken is not late.
+  if (saga[2].raw() == name_of(Mark::done)) return saga[3].is_null() ? kDuplicate : kLate;
+  const std::string_view status = saga[0].raw();
+  if (turned_back(status) || status == name_of(Status::completing) ||
+      status == name_of(Status::completed) ||
+      (!saga[1].is_null() && durable::integer(saga[1]) <= 0))
+    return kLate;
+  return stored ? kAccepted : kDuplicate;
+}
+
+Error no_saga(const Address& at) {
+  return {ErrorKind::transient, "no saga '" + at.name + "' has this correlation",
+          "the message can have overtaken the one that starts the saga; deliver it again"};
+}
+
+// Runs the saga if it waits. It looks after the commit of the signal, as a saga that begins to wait
+// looks for signals after its own.
+class Nudge final : public DeferredAction {
+ public:
+  Nudge(Node& node, Address address) : node_(node), address_(std::move(address)) {}
+
+  async<Result<void>> run() override {
+    const Result<Store::Summary> saga = co_await node_.store.find(address_, nullptr);
+    // After an error recovery finds the signal.
+    if (!saga || !saga->listens) co_return Result<void>();
+    Record record;
+    record.id = saga->id;
+    const Exchange outside;
+    co_await Run::follow(std::make_shared<Run>(node_, std::move(record)), outside);
+    co_return Result<void>();
+  }
+
+ private:
+  Node& node_;
+  Address address_;
+};
+
+}  // namespace
+
+bool turned_back(std::string_view status) {
+  return status == name_of(Status::compensating) || status == name_of(Status::compensated) ||
+         status == name_of(Status::compensation_failed) || status == name_of(Status::abandoned);
+}
+
+void report(Exchange& exchange, const Standing& saga) {
+  Headers& headers = exchange.message.headers;
+  headers.erase(kSagaHeader);
+  if (!saga.id.empty()) headers.set(kSagaHeader, saga.id);
+  headers.set(kStatusHeader, saga.id.empty() ? "unknown" : saga.status);
+  // An error text can name internal hosts, so no producer and no reply sends these by itself.
+  for (const auto& [name, text] :
+       {std::pair("SagaStep", &saga.step), std::pair("SagaError", &saga.error),
+        std::pair("SagaRejection", &saga.rejection)}) {
+    headers.erase(name);
+    if (!text->empty()) headers.set(name, *text, HeaderOrigin::parameter);
+  }
+}
+
+async<Result<Standing>> standing_of(Node& node, std::string name, std::string correlation,
+                                    UnitOfWork* unit) {
+  const sql::Command select =
+      node.store.command(kStanding, {node.options.service, name, correlation});
+  const Result<sql::Rows> found = co_await node.store.query(select, unit);
+  if (!found) co_return found.error();
+  if (found->rows.empty()) co_return Standing();
+  const List& row = found->rows.front();
+  Standing out{row[0].to_text(), row[1].to_text(), row[2].to_text(), row[3].to_text(), {}};
+  if (row[4].raw() == name_of(Mark::rejected)) out.rejection = row[5].to_text();
+  if (out.status == name_of(Status::completed)) out.result = row[6];
+  co_return out;
+}
+
+async<Result<void>> ask_status(Node& node, Signal signal, Exchange& exchange) {
+  const Result<Standing> saga =
+      co_await standing_of(node, signal.name, signal.correlation, exchange.unit);
+  if (!saga) co_return saga.error();
+  if (saga->id.empty() && signal.fails_if_unmatched)
+    co_return no_saga({node.options.service, signal.name, signal.correlation});
+  Result<Exchange> result = Exchange();
+  if (!saga->result.is_null()) result = durable::restore_message(saga->result.raw());
+  if (!result) co_return result.error();
+  report(exchange, *saga);
+  exchange.message.body = std::move(result->message.body);
+  co_return Result<void>();
+}
+
+async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange) {
+  Exchange carrier;
+  carrier.message.body = exchange.message.body;
+  Result<std::string> body = durable::store_message(carrier);
+  if (!body) co_return body.error();
+  const Address at{node.options.service, signal.name, signal.correlation};
+  Headers& headers = exchange.message.headers;
+  headers.set(kSignalHeader, kUnmatched);
+  const Result<Store::Summary> known = co_await node.store.find(at, exchange.unit);
+  if (!known) co_return known.error();
+  if (known->id.empty() && signal.fails_if_unmatched) co_return no_saga(at);
+  const auto current = node.named.find(at.name);
+  Result<DefinitionPtr> definition =
+      current == node.named.end() ? DefinitionPtr() : current->second;
+  if (!known->definition.empty())
+    definition = co_await node.store.definition(known->definition, exchange.unit);
+  // An ended saga does not need a definition that this process cannot read.
+  if (!definition && definition.error().kind != ErrorKind::config) co_return definition.error();
+  std::vector<sql::Command> commands =
+      signal_commands(node.store, at, known->id, definition ? definition->get() : nullptr, signal,
+                      durable::blob(std::move(*body)));
+  const Result<std::vector<sql::Rows>> done =
+      co_await node.store.run(std::move(commands), exchange.unit);
+  if (!done) co_return done.error();
+  for (const List& saga : done->back().rows) {
+    const std::string_view outcome = outcome_of_signal(
+        saga, (*done)[1].affected > 0, done->size() > 3 && !(*done)[2].rows.empty());
+    headers.set(kSignalHeader, outcome);
+    if (outcome != kAccepted) headers.set(kStatusHeader, saga[0]);
+    if (outcome != kLate) continue;
+    const std::string text = "the signal '" + signal.event + "' has come too late for the saga " +
+                             at.name + "/" + at.correlation + ", which is " + saga[0].to_text();
+    if (signal.fails_if_late) co_return saga_error(text, "undo what the signal reports");
+    node.shard.log.warn(at.name, text);
+  }
+  auto nudge = std::make_unique<Nudge>(node, at);
+  if (!exchange.unit) co_return co_await nudge->run();
+  exchange.unit->defer(std::move(nudge));
+  co_return Result<void>();
+}
+
+async<Result<void>> store_signal(Store& store, UnitOfWork& unit, const Record& record,
+                                 std::string event, Value body) {
+  const Error useless(ErrorKind::rejected, "the saga " + record.id + " does not take the signal '" +
+                                               event + "' any more");
+  if (std::ranges::count(record.open_signals(), event) == 0) co_return useless;
+  Exchange carrier;
+  carrier.message.body = std::move(body);
+  Result<std::string> bytes = durable::store_message(carrier);
+  if (!bytes) co_return bytes.error();
+  const Signal signal{.name = {}, .correlation = {}, .event = event, .message_id = store.new_id()};
+  std::vector<sql::Command> commands =
+      signal_commands(store, record.address, record.id, record.definition.get(), signal,
+                      durable::blob(std::move(*bytes)));
+  const Result<std::vector<sql::Rows>> done = co_await store.run(std::move(commands), &unit);
+  if (!done) co_return done.error();
+  if (outcome_of_signal(done->back().rows.at(0), (*done)[1].affected > 0, false) != kAccepted)
+    co_return useless;
+  // The alarm of a straight saga is its timeout, which must not ring while signals are missing.
+  const size_t last = record.state.entries.size() - 1;
+  if (record.definition->straight && (record.name(last) != event || record.rule(last).signals != 1))
+    co_return Result<void>();
+  const sql::Command ring = store.command(
+      "UPDATE drom_saga SET wake_at = {now} WHERE id = $1{text} AND runner IS NULL AND signals > 0",
+      {record.id});
+  const Result<sql::Rows> rung = co_await store.query(ring, &unit);
+  if (!rung) co_return rung.error();
+  co_return Result<void>();
+}
+
+async<Result<void>> compensate(Node& node, Signal signal, Exchange& exchange) {
+  const Address at{node.options.service, signal.name, signal.correlation};
+  const Result<Store::Summary> saga = co_await node.store.find(at, exchange.unit);
+  if (!saga) co_return saga.error();
+  if (saga->id.empty()) co_return no_saga(at);
+  const Decision decision = [&node](Record& record) {
+    record.error = "a message has asked for the compensation";
+    return undecided(record.state.status) && record.machine(node.options.policy).cancel();
+  };
+  const Result<Status> status = co_await decide(node, saga->id, decision, exchange);
+  if (!status) co_return status.error();
+  exchange.message.headers.set(kStatusHeader, name_of(*status));
+  co_return Result<void>();
+}
+
+}  // namespace drom::saga
