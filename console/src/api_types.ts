@@ -65,6 +65,11 @@ export interface Routes {
   routes: Route[];
 }
 
+/** GET readings: the totals of each route, taken every two seconds for the last five minutes, oldest first. */
+export interface Readings {
+  readings: { now: number; routes: (Figures & { id: string })[] }[];
+}
+
 /** Every POST that changes something has these. */
 export interface Signed {
   actor?: string;
@@ -91,7 +96,9 @@ export interface BreakerOrder extends Signed {
 
 /** GET nodes: this process, and those that hold leases in its databases. */
 export interface Nodes {
-  nodes: { host: string; pid: number; owner: string; self: boolean; holds: string[] }[];
+  nodes: { host: string; pid: number; owner: string; self: boolean; holds: string[];
+ /** Of its console, if it has published one. */
+ url?: string }[];
 }
 
 export type Phase = "open" | "scheduled" | "due" | "running" | "retrying" | "parked" | "dead" | "done";
@@ -277,6 +284,8 @@ export interface Timeline {
   capped: boolean;
   /** Why something is missing, with the setting that fills it. */
   notes: string[];
+  /** If nothing matches exactly: up to 20 keys that contain the text, in any case. */
+  similar?: string[];
 }
 
 /** POST taps with {place, seconds (60, at most 300), limit (50, at most 200)}; GET taps?id=ID; POST taps/stop with {id}. */

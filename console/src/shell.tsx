@@ -64,7 +64,8 @@ export function Shell() {
   const { info, failure, gone } = useInfo();
   const stores = useLive("stores", {}, { off: !info });
   const routes = useLive("routes", {}, { off: !info?.running });
-  const readings = useReadings(routes.data);
+  const past = useLive("readings", {}, { everyMs: 300_000, off: !info?.running });
+  const readings = useReadings(routes.data, past.data?.readings);
   const main = useRef<HTMLElement>(null);
   const subject = [page, params.store, params.id].join("\n");
   // biome-ignore lint/correctness/useExhaustiveDependencies: each new subject begins at its top

@@ -45,6 +45,7 @@ async function request<T>(path: string, body?: object): Promise<T> {
 export interface Gets {
   info: Api.Info;
   routes: Api.Routes;
+  readings: Api.Readings;
   breakers: Api.Breakers;
   nodes: Api.Nodes;
   stores: Api.Stores;

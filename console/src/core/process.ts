@@ -3,13 +3,14 @@ import { createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { Info, Routes, Stores } from "../api_types";
 import type { Live } from "./live";
+import type { Reading } from "./rates";
 
 export interface Process {
   info: Info;
   stores: Live<Stores>;
   routes: Live<Routes>;
   /** The recent answers of `routes`, oldest first. */
-  readings: Routes[];
+  readings: Reading[];
 }
 
 export const ProcessContext = createContext<Process | undefined>(undefined);

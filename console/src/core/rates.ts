@@ -1,11 +1,18 @@
 // Rates from the totals of successive readings.
 import { useRef } from "preact/hooks";
-import type { Figures, Route, Routes } from "../api_types";
+import type { Figures, Step } from "../api_types";
 
 const KEPT_MS = 300_000;
 const WINDOW_MS = 10_000;
 
-export type Pick = (routes: Route[]) => Figures | undefined;
+type Totals = Figures & { id: string; steps?: Step[] };
+
+export interface Reading {
+  now: number;
+  routes: Totals[];
+}
+
+export type Pick = (routes: Totals[]) => Figures | undefined;
 
 export interface Rate {
   perSecond: number;
@@ -14,15 +21,18 @@ export interface Rate {
   mean?: number;
 }
 
-export function useReadings(latest: Routes | undefined): Routes[] {
-  const kept = useRef<Routes[]>([]);
+/** `past` are those that the process took before the first of this page. */
+export function useReadings(latest: Reading | undefined, past: Reading[] = []): Reading[] {
+  const kept = useRef<Reading[]>([]);
   if (latest && latest !== kept.current.at(-1))
     kept.current = [...kept.current.filter(({ now }) => now < latest.now && now > latest.now - KEPT_MS), latest];
-  return kept.current;
+  const first = kept.current[0]?.now ?? 0;
+  const oldest = (latest?.now ?? 0) - KEPT_MS;
+  return [...past.filter(({ now }) => now > oldest && now < first), ...kept.current];
 }
 
 /** Nothing if a total has fallen, as it does at a restart. */
-export function between(earlier: Routes | undefined, later: Routes | undefined, pick: Pick): Rate | undefined {
+export function between(earlier: Reading | undefined, later: Reading | undefined, pick: Pick): Rate | undefined {
   if (!earlier || !later || later.now <= earlier.now) return undefined;
   const [a, b] = [pick(earlier.routes), pick(later.routes)];
   if (!a || !b || b.count < a.count || b.errors < a.errors) return undefined;
@@ -35,7 +45,7 @@ export function between(earlier: Routes | undefined, later: Routes | undefined, 
 }
 
 /** Over the last ten seconds. */
-export function recent(readings: Routes[], pick: Pick): Rate | undefined {
+export function recent(readings: Reading[], pick: Pick): Rate | undefined {
   const last = readings.at(-1);
   const first = readings.find(({ now }) => last && now >= last.now - WINDOW_MS);
   return between(first, last, pick);
@@ -50,7 +60,7 @@ export const ofRoute =
   (routes) =>
     routes.find((route) => route.id === id);
 
-export const ofAll = (routes: Route[]): Figures =>
+export const ofAll = (routes: Totals[]): Figures =>
   routes.reduce(
     (sum, one) => ({
       count: sum.count + one.count,

@@ -1,9 +1,9 @@
 // A route drawn as a flow, with the rate, the time and the errors of each step.
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import type { Figures, Route, Routes, Step } from "../api_types";
+import type { Figures, Route, Step } from "../api_types";
 import { changed } from "../core/address";
 import { duration, plural, rate } from "../core/format";
-import { meanOf, type Pick, type Rate, recent } from "../core/rates";
+import { meanOf, type Pick, type Rate, type Reading, recent } from "../core/rates";
 import { Icon } from "../ui/icons";
 import { BOX, draw, ENDING, labelWidth } from "./layout";
 import { forwardSteps } from "./saga_calls";
@@ -49,7 +49,7 @@ function Box(props: {
   );
 }
 
-export function Flow({ route, readings, chosen }: { route: Route; readings: Routes[]; chosen: string }) {
+export function Flow({ route, readings, chosen }: { route: Route; readings: Reading[]; chosen: string }) {
   const steps = route.steps ?? [];
   const shown = forwardSteps(steps);
   const shape = steps.map(({ place, parent, branch, name }) => [place, parent, branch, name]).join();

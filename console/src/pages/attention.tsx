@@ -1,5 +1,5 @@
 // What needs an operator, worst first.
-import type { Breakers, Route, Store, Stores } from "../api_types";
+import type { Breakers, Figures, Route, Store, Stores } from "../api_types";
 import { link } from "../core/address";
 import { age, capital, countOf, plural, titleOf } from "../core/format";
 import type { Live } from "../core/live";
@@ -39,7 +39,7 @@ function* ofStore(store: Store, { now }: Stores): Generator<Finding> {
     };
 }
 
-function* ofRoute({ id, state, trouble, errors }: Route, earlier?: Route): Generator<Finding> {
+function* ofRoute({ id, state, trouble, errors }: Route, earlier?: Figures): Generator<Finding> {
   const about = { of: "process", href: link("route", { id }), detail: trouble } as const;
   if (state === "failed") yield { ...about, tone: "bad", title: `Route ${id} has failed` };
   else if (trouble) yield { ...about, tone: "bad", title: `Route ${id} cannot read its source` };

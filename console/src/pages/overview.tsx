@@ -21,7 +21,12 @@ function NodesCard() {
             {nodes.map((node, index) => (
               <tr key={index}>
                 <td class="name" title={node.owner}>
-                  {node.host || node.owner} {node.self && <Badge word="this one" />}
+                  {!node.self && /^https?:\/\//.test(node.url ?? "") ? (
+                    <a href={node.url}>{node.host || node.owner}</a>
+                  ) : (
+                    node.host || node.owner
+                  )}{" "}
+                  {node.self && <Badge word="this one" />}
                 </td>
                 <td class="figure">{node.pid || "–"}</td>
                 <td class="faint">{node.holds.filter((name) => !VERSION_LEASE.test(name)).join(", ") || "–"}</td>

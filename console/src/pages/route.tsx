@@ -1,11 +1,11 @@
 // One route as a flow, beside the step that the URL selects.
-import type { Route, Routes } from "../api_types";
+import type { Route } from "../api_types";
 import { link, type Params } from "../core/address";
 import { duration, number } from "../core/format";
 import { useLive } from "../core/live";
 import { isGenerated, stepName } from "../core/names";
 import { useProcess } from "../core/process";
-import { meanOf, ofRoute, useReadings } from "../core/rates";
+import { meanOf, ofRoute, type Reading, useReadings } from "../core/rates";
 import { Flow } from "../flow/flow";
 import { TapCard } from "../flow/tap";
 import { Charts } from "../ui/chart";
@@ -24,7 +24,7 @@ const routeLinks = (ids: string[]) =>
     </span>
   );
 
-function Body({ route, readings, place }: { route: Route; readings: Routes[]; place?: string }) {
+function Body({ route, readings, place }: { route: Route; readings: Reading[]; place?: string }) {
   const process = useProcess();
   const step = route.steps?.find((one) => one.place === place);
   const chosen = step ?? route;

@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { ItemActions } from "../actions/buttons";
 import type { Detail, Timeline } from "../api_types";
-import { type Params, rangeOf } from "../core/address";
+import { link, type Params, rangeOf } from "../core/address";
 import { capital, plural, titleOf } from "../core/format";
 import { useLive } from "../core/live";
 import { useProcess } from "../core/process";
@@ -94,6 +94,19 @@ export function TimelinePage({ params }: { params: Params }) {
     <>
       <Heading title={q} />
       {timeline && <Summary timeline={timeline} />}
+      {!!timeline?.similar?.length && (
+        <Card title="Similar keys" of="database">
+          <div class="content">
+            <p class="row">
+              {timeline.similar.map((key) => (
+                <a key={key} class="button" href={link("timeline", { q: key })}>
+                  {key}
+                </a>
+              ))}
+            </p>
+          </div>
+        </Card>
+      )}
       {timeline?.notes
         .filter((note) => !saidBelow(note))
         .map((note) => (

@@ -1,9 +1,8 @@
 // Rates or times of the recent readings, drawn by uPlot.
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
-import type { Routes } from "../api_types";
 import { clock, duration, now, rate } from "../core/format";
-import { between, type Pick, type Rate, recent } from "../core/rates";
+import { between, type Pick, type Rate, type Reading, recent } from "../core/rates";
 import { useShared } from "../core/shared";
 import { repaints } from "../core/theme";
 import { Card } from "./parts";
@@ -75,7 +74,7 @@ function options(host: HTMLElement, kind: Kind): uPlot.Options {
   };
 }
 
-function Chart({ kind, readings, pick }: { kind: Kind; readings: Routes[]; pick: Pick }) {
+function Chart({ kind, readings, pick }: { kind: Kind; readings: Reading[]; pick: Pick }) {
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | undefined>(undefined);
   const paint = useShared(repaints);
@@ -108,12 +107,12 @@ function Chart({ kind, readings, pick }: { kind: Kind; readings: Routes[]; pick:
           </div>
         ))}
       </dl>
-      <div ref={host} class="chart" role="img" aria-label={`${kind.title} since the console was opened`} />
+      <div ref={host} class="chart" role="img" aria-label={`${kind.title} of the last minutes`} />
     </Card>
   );
 }
 
-export const Charts = (props: { readings: Routes[]; pick: Pick }) => (
+export const Charts = (props: { readings: Reading[]; pick: Pick }) => (
   <div class="pair">
     <Chart kind={THROUGHPUT} {...props} />
     <Chart kind={TIME} {...props} />
