@@ -24,10 +24,14 @@ OWN_NAMES = {"net": {"http", "amqp"}, "sql": {"sql"}, "outbox": {"outbox"}, "sag
 # Also words of the middle: keys of the schema, placeholders, options of polling sources.
 COMMON_WORDS = {"bean", "language", "scheduler"}
 NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language",
-                "src/eip/steps/transform_data_type.cpp": "Camel's data type http:application-cloudevents"}
+                "src/eip/steps/transform_data_type.cpp": "Camel's data type http:application-cloudevents",
+                "src/app/builtin_kamelets.cpp": "data: the routes of Camel's kamelets",
+                "src/app/json_fields.cpp": "a bean of those kamelets",
+                "src/app/cli/upgrade_hints.cpp": "data: what releases have changed"}
 # These layers are about steps: they hold them, write them, or plan those of a saga. The others ask a step's traits or the route graph.
 WITH_STEP_NAMES = {"eip", "eip/steps", "dsl", "saga", *PLUGINS}
 STEP_NAMING_FILES = {"src/engine/catalog/catalog_names.cpp": "data: Camel's names, and what to use for each",
+                     "src/app/cli/upgrade_hints.cpp": "data: what releases have changed",
                      "src/prove/remedy.cpp": "it writes the steps of a cure",
                      "src/expr/functions_change.cpp": "functions of the simple language"}
 

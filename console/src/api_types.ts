@@ -65,7 +65,7 @@ export interface Routes {
   routes: Route[];
 }
 
-/** GET readings: the totals of each route, taken every two seconds for the last five minutes, oldest first. */
+/** GET readings: the totals of each route, taken every five seconds for the last five minutes, oldest first. */
 export interface Readings {
   readings: { now: number; routes: (Figures & { id: string })[] }[];
 }
@@ -97,7 +97,7 @@ export interface BreakerOrder extends Signed {
 /** GET nodes: this process, and those that hold leases in its databases. */
 export interface Nodes {
   nodes: { host: string; pid: number; owner: string; self: boolean; holds: string[];
- /** Of its console, if it has published one. */
+ /** Of its console, if it runs on this host. */
  url?: string }[];
 }
 
@@ -284,7 +284,7 @@ export interface Timeline {
   capped: boolean;
   /** Why something is missing, with the setting that fills it. */
   notes: string[];
-  /** If nothing matches exactly: up to 20 keys that contain the text, in any case. */
+  /** If nothing matches `search` exactly: up to 10 keys that contain the text, in any case. */
   similar?: string[];
 }
 

@@ -16,6 +16,7 @@
 #include "resilience/breaker_board.hpp"
 #include "rt/process_stats.hpp"
 #include "spi/operate/route_control.hpp"
+#include "admin/readings.hpp"
 
 namespace drom::admin {
 namespace {
@@ -36,7 +37,9 @@ class EngineApi final : public Api, public std::enable_shared_from_this<EngineAp
         show_(std::bind_front(&EngineProperties::masked, &properties_of(engine))),
         labels_(std::bind_front(&EngineProperties::masked_label, &properties_of(engine))),
         mask_(std::bind_front(&EngineProperties::masked_label, &properties_of(engine))),
-        requests_(engine.io(), engine.clock(), engine.log()) {}
+        requests_(engine.io(), engine.clock(), engine.log()) {
+    if (routes_run) requests_.spawn("readings", readings_.task.run(milliseconds(1000)));
+  }
 
   async<ApiReply> handle(ApiRequest request) override {
     const Result<Arguments> given = check(request);
@@ -58,6 +61,7 @@ class EngineApi final : public Api, public std::enable_shared_from_this<EngineAp
 
   async<> stop() override {
     stopping_ = true;
+    readings_.task.stop();
     co_await jobs_.stop();
     co_await requests_.stop(milliseconds(1000), milliseconds(1000));
     co_await watches_.stop();
@@ -101,6 +105,7 @@ class EngineApi final : public Api, public std::enable_shared_from_this<EngineAp
     if (path == "dead-letters") co_return co_await pages_.dead_letters(given);
     if (path == "timeline") co_return co_await pages_.timeline(given);
     if (path == "nodes") co_return co_await read_nodes(databases_of(engine_), routes_run_);
+    if (path == "readings") co_return readings_.to_value();
     if (path == "jobs" && reads) co_return jobs_.read(given);
     if (path == "jobs") co_return co_await jobs_.add(given, by);
     if (path == "jobs/start") co_return co_await jobs_.start(given, by);
@@ -181,6 +186,7 @@ class EngineApi final : public Api, public std::enable_shared_from_this<EngineAp
   WorkPages pages_{engine_, show_};
   Jobs jobs_{engine_, pages_, show_};
   Watches watches_{engine_, show_};
+  Readings readings_{engine_};
   TaskGroup requests_;
   size_t open_requests_ = 0;
   bool stopping_ = false;

@@ -28,6 +28,9 @@ constexpr Shape kShapes[] = {
      "mayWrite:bool, history:Switch"},
     {"Switch", "on:bool, setting"},
     {"Routes", "now:int, routes:[Route]"},
+    {"Readings", "readings:[Reading]"},
+    {"Reading", "now:int, routes:[Totals]"},
+    {"Totals", "id, count:int, errors:int, seconds:number"},
     {"Route",
      "id, place, state:starting|started|stopping|stopped|suspended|failed, from, trouble, setAside:[text], "
      "count:int, errors:int, seconds:number, redelivered:int, calls:[text], steps?:[Step]"},
@@ -37,7 +40,7 @@ constexpr Shape kShapes[] = {
     {"Breakers", "breakers:[object]"},
     {"BreakerOrder", "name, state:held open|closed|held closed, actor?, reason?"},
     {"Nodes", "nodes:[Node]"},
-    {"Node", "host, pid:int, owner, self:bool, holds:[text]"},
+    {"Node", "host, pid:int, owner, self:bool, holds:[text], url?"},
     {"Stores", "now:int, countMax:int, stores:[Store], problems:[text]"},
     {"Store",
      "id, kind, name, source, actions:[Action], targets:[text], counts:Counts, "
@@ -70,7 +73,7 @@ constexpr Shape kShapes[] = {
      "warning, error"},
     {"Named", "id, actor?, reason?"},
     {"Timeline",
-     "summary, keys:[text], stored:[Detail], moments:[Moment], capped:bool, notes:[text]"},
+     "summary, similar:[text], stored:[Detail], moments:[Moment], capped:bool, notes:[text]"},
     {"Moment",
      "at:number, seconds:number, service, route, step, level:route|step|send, what, "
      "outcome:ok|stopped|failed|rolled back|cancelled, attempt:int, error, key, eventId, traceId, "
@@ -93,10 +96,11 @@ constexpr Operation kOperations[] = {
     {"GET", "routes", "id?", "Routes",
      "The routes with their totals. With an id, one route and its steps, which are then timed "
      "for a minute"},
+    {"GET", "readings", "", "Readings", "The totals of the routes during the last five minutes, oldest first"},
     {"POST", "routes/state", "RouteOrder", "Routes", "Suspends or resumes a route"},
     {"GET", "breakers", "", "Breakers", "The circuit breakers"},
     {"POST", "breakers/state", "BreakerOrder", "Breakers", "Opens or closes a breaker"},
-    {"GET", "nodes", "", "Nodes", "This process, and those that hold leases in its databases"},
+    {"GET", "nodes", "", "Nodes", "This process, and those that hold leases in its databases; those of this user and host have a url"},
     {"GET", "stores", "", "Stores",
      "All stores of work, with counts up to countMax. Those in atLeast can be higher"},
     {"GET", "items",
@@ -107,7 +111,7 @@ constexpr Operation kOperations[] = {
     {"GET", "dead-letters", "", "DeadLetters",
      "Dead and parked items by cause, from the oldest 1,000 of each store"},
     {"GET", "timeline", "q?, search?, from?:int, to?:int, failures?:bool", "Timeline",
-     "What happened to the message with this business key, event id or trace id. search in place of q also takes a part of a stored key, in any case"},
+     "What happened to the message with this business key, event id or trace id. If there is none, search in place of q gives the stored keys that contain the text, in any case"},
     {"POST", "jobs", "JobOrder", "Job",
      "Collects the items for an action, and acts on exactly those unless it is a dry run"},
     {"GET", "jobs", "id?", "Jobs Job", "The latest 100 jobs, or the one with this id"},

@@ -8,6 +8,7 @@
 #include "base/utf8.hpp"
 #include "rt/process_stats.hpp"
 #include "sql/leases.hpp"
+#include "admin/runtime_file.hpp"
 
 namespace drom::admin {
 
@@ -20,6 +21,7 @@ async<Result<Value>> read_nodes(std::vector<sql::Database*> databases, bool with
     for (const sql::LeaseHolder& holder : *holders)
       holds[valid_utf8(holder.process)].insert(valid_utf8(holder.resource));
   }
+  const std::vector<LocalEngine> near = local_engines();
   List nodes;
   for (const auto& [process, resources] : holds) {
     const size_t at = process.find('@');
@@ -30,6 +32,9 @@ async<Result<Value>> read_nodes(std::vector<sql::Database*> databases, bool with
                           {"owner", process},
                           {"self", process == process_name()},
                           {"holds", List(resources.begin(), resources.end())}}));
+    for (const LocalEngine& other : near)
+      if (process == std::to_string(other.pid) + process_name().substr(process_name().find('@')))
+        nodes.back().object().set("url", other.url);
   }
   co_return json({{"nodes", nodes}});
 }

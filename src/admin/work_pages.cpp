@@ -224,23 +224,13 @@ async<Result<Value>> WorkPages::timeline(Arguments given) const {
   Stores stores = co_await find();
   work::WorkBoard::Stores all;
   std::ranges::transform(stores.all, std::back_inserter(all), &NamedStore::work);
-  history::Search search{given.text(given.has("q") ? "q" : "search"), given.time("from"),
+  const history::Search search{given.text(given.has("q") ? "q" : "search"), given.time("from"),
                          given.time("to"), given.flag("failures")};
-  const auto read = [&] {
-    return read_timeline(all, databases_of(engine_), search, engine_.registry(),
+  const Timeline line = co_await read_timeline(all, databases_of(engine_), search, engine_.registry(),
                          history::is_on(engine_), engine_.clock().wall());
-  };
-  Timeline line = co_await read();
   std::set<std::string> keys;
   if (given.has("search") && line.stored.empty() && line.moments.empty())
     keys = co_await keys_with(stores, search.text);
-  if (keys.size() == 1) {
-    search.text = *keys.begin();
-    line = co_await read();
-  }
-  if (keys.size() > 1) line.summary = "Several keys have this in them:";
-  for (const std::string& key : keys)
-    if (keys.size() > 1) line.summary += (key == *keys.begin() ? " " : ", ") + key;
   List stored, moments;
   for (const auto& [store, detail] : line.stored)
     stored.push_back(
@@ -248,7 +238,7 @@ async<Result<Value>> WorkPages::timeline(Arguments given) const {
   for (const history::Moment& moment : line.moments) moments.push_back(show_.moment(moment));
   stores.problems.insert(stores.problems.end(), line.notes.begin(), line.notes.end());
   co_return json({{"summary", show_.text(line.summary)},
-                  {"keys", show_.texts({keys.begin(), keys.end()})},
+                  {"similar", show_.texts({keys.begin(), keys.end()})},
                   {"stored", stored},
                   {"moments", moments},
                   {"capped", line.capped},

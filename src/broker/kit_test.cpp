@@ -135,6 +135,7 @@ class BrokerSource : public ::testing::Test {
     for (Exchange& exchange : batch) {
       out.push_back(exchange.message.body.to_text());
       if (failure) exchange.fail(Error(*failure, "no"));
+      if (failure && blame) exchange.error->blame = *blame;
       receipts.push_back({std::move(exchange), failure ? Outcome::failed : Outcome::done});
     }
     EXPECT_TRUE(harness.run(consumer->settle(std::move(receipts))));
@@ -146,12 +147,12 @@ class BrokerSource : public ::testing::Test {
   FakeQueue queue{harness.clock().make_alarm()};
   std::unique_ptr<Consumer> consumer;
   std::optional<RetryRules> rules;
+  std::optional<Blame> blame;  // of the failures
 };
 
 constexpr RetryRules kQuickRules{.attempts_max = 3,
                                  .backoff = {milliseconds(1), 2, milliseconds(20), 0},
-                                 .repeats_permanent = true,
-                                 .suspects_thrown_kinds = true};
+                                 .repeats_permanent = true};
 
 TEST_F(BrokerSource, AMessageRunsAgainIfItsAcknowledgementIsRefused) {
   rules = kQuickRules;
@@ -190,6 +191,7 @@ TEST_F(BrokerSource, ATargetThatIsDownGetsOneProbeForEachPause) {
 
 TEST_F(BrokerSource, BadMessagesThatLookLikeAnOutageDoNotStarveAGoodOne) {
   rules = kQuickRules;
+  blame = Blame::suspect;
   for (const char* const id : {"1", "2", "3", "4", "5", "good"}) queue.put(id);
   open();
   size_t calls = 0;
@@ -212,6 +214,7 @@ TEST_F(BrokerSource, ProbesThatAnAggregatorHoldsDoNotBlockTheRestOfTheirKey) {
 // The failure of a second message suggests an outage, which costs no attempt.
 TEST_F(BrokerSource, AReturnedMessageIsRecognisedAndAnEqualOneIsNot) {
   rules = kQuickRules;
+  blame = Blame::suspect;
   queue.takes_back = true;
   open();
   for (const bool redelivered : {false, true, false}) {

@@ -14,8 +14,8 @@ ComputedTargets::ComputedTargets(BuildContext& context) {
     if (call.kind == RouteGraph::Call::Kind::listed && !call.source.empty())
       written_.push_back(comparable_uri(call.source));
   for (const StepPlace& place : ObserverBoard::of(context).places()) {
-    const bool one = place.traits.computes_uri || place.name == "poll";
-    if (!one && !place.traits.lists_targets && place.name != "pollEnrich") continue;
+    const bool one = place.traits.computes_uri || place.traits.polls;
+    if (!one && !place.traits.lists_targets) continue;
     Diagnostics ignored;  // the step has reported its placeholders
     std::string text =
         resolve_placeholders(place.label, context.properties(), {}, ignored).value_or("");

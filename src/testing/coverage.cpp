@@ -19,10 +19,10 @@ std::string identity_of_file(std::string file) {
 std::vector<bool> places_without_spans(const std::deque<StepPlace>& places) {
   std::vector<bool> out(places.size());
   for (const StepPlace& place : places) {
-    const bool decided = place.name == "sagaWait" || place.name == "sagaReject";
+    const bool decided = place.traits.role == StepRole::saga_decision;
     if (decided) out[place.index] = true;
-    if (!decided && !(place.apart && place.name == "sagaStep")) continue;
-    for (const StepPlace* up = place.parent; up && up->name != "saga"; up = up->parent)
+    if (!decided && !(place.apart && place.traits.role == StepRole::saga_step)) continue;
+    for (const StepPlace* up = place.parent; up && up->traits.role != StepRole::saga; up = up->parent)
       out[up->index] = true;
   }
   return out;

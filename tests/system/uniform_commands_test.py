@@ -130,14 +130,35 @@ class Sqlite(unittest.TestCase):
         self.assertEqual(self.rows("timers", "cancel", "--state", "running", *self.url), [{"changed": 2}])
         self.assertTrue(self.cluster.is_empty())
 
+    def test_twins_on_one_database_need_no_choice_and_link_each_other(self):
+        port = free_port()
+        twin = Node(self.cluster, ["--management-port", str(port)])
+        self.cluster.until(lambda: twin.process.poll() or twin.request("/up")[0], "the start of the twin")
+        self.cluster.until(lambda: f"http://127.0.0.1:{port}" in [node.get("url") for node in self.api("nodes")["nodes"]], "its link")
+        self.assertEqual(len(self.rows("dlq", "list", "--all")), 8)
+        self.drom("breaker", "list", code=64)
+
+    def test_the_process_keeps_readings_for_the_charts(self):
+        def counts():
+            return [sum(route["count"] for route in one["routes"]) for one in self.api("readings")["readings"]]
+
+        self.cluster.until(lambda: len(counts()) > 1 and counts()[-1] > 0, "two readings")
+
+    def test_the_empty_filters_and_scheduled_rows_of_earlier_scripts(self):
+        table = ["--name", "orders", *self.url]
+        self.assertEqual(len(self.rows("outbox", "list", "--key", "", "--state", "", *table)), 2)
+        self.assertEqual(len(self.rows("saga", "list", "--name", "", "--step", "", *self.url)), 2)
+        self.cluster.sql("INSERT INTO outbox_orders (id, payload, available_at) VALUES (77, 'x', '2099-01-01 00:00:00')")
+        self.assertEqual(self.drom("outbox", "retry", "77", *table), "1 row will be tried again\n")
+
     def test_only_search_takes_a_part_of_a_key(self):
         for _, store, _, _ in KINDS:
             for query, keys in (("search=t-2003", ["T-2003"]), ("search=200", ["T-2003", "T-2004"]), ("search=T_2", []),
                                 ("search=%25", []), ("key=2003", []), ("text=t-2003", [])):
                 self.assertEqual(sorted(item["key"] for item in self.api(f"items?store={store}&{query}")["items"]), keys, (store, query))
-        found = self.api("timeline?search=t-2003")
-        self.assertEqual((found["keys"], len(found["stored"])), (["T-2003"], 4))
-        self.assertEqual(self.api("timeline?search=t-200")["keys"], ["T-2003", "T-2004"])
+        self.assertEqual(len(self.api("timeline?search=T-2003")["stored"]), 4)
+        self.assertEqual(self.api("timeline?search=t-2003")["similar"], ["T-2003"])
+        self.assertEqual(self.api("timeline?search=t-200")["similar"], ["T-2003", "T-2004"])
         self.assertEqual(self.api("timeline?q=t-2003")["stored"], [])
         self.drom("trace", "t-2003", code=3)
 

@@ -1,4 +1,5 @@
 // The first page: what needs attention, then how things run.
+import type { Nodes } from "../api_types";
 import { useLive } from "../core/live";
 import { useProcess } from "../core/process";
 import { ofAll } from "../core/rates";
@@ -12,6 +13,17 @@ import { StoresCard } from "./stores";
 /** A saga service has a second lease, named by the hash of its definitions. */
 const VERSION_LEASE = /saga:.*\/\d+$/;
 
+type Node = Nodes["nodes"][number];
+
+/** Processes on other hosts are taken to use the same port. */
+function consoleOf(node: Node, all: Node[]): string | undefined {
+  if (node.self) return undefined;
+  if (/^https?:\/\//.test(node.url ?? "")) return node.url;
+  const here = all.find((one) => one.self)?.host;
+  if (!here || node.host === here || !/^[\w.-]+$/.test(node.host)) return undefined;
+  return `${location.protocol}//${node.host}${location.port && `:${location.port}`}/`;
+}
+
 function NodesCard() {
   return (
     <Card title="Nodes" of="database">
@@ -21,8 +33,8 @@ function NodesCard() {
             {nodes.map((node, index) => (
               <tr key={index}>
                 <td class="name" title={node.owner}>
-                  {!node.self && /^https?:\/\//.test(node.url ?? "") ? (
-                    <a href={node.url}>{node.host || node.owner}</a>
+                  {consoleOf(node, nodes) ? (
+                    <a href={consoleOf(node, nodes)}>{node.host || node.owner}</a>
                   ) : (
                     node.host || node.owner
                   )}{" "}

@@ -1,5 +1,5 @@
 // What happened to one message: where it is now, what the stores hold of it, and its history.
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { ItemActions } from "../actions/buttons";
 import type { Detail, Timeline } from "../api_types";
 import { link, type Params, rangeOf } from "../core/address";
@@ -75,11 +75,15 @@ function NoHistory({ params }: { params: Params }) {
 export function TimelinePage({ params }: { params: Params }) {
   const { q = "" } = params;
   const failures = !!params.failures;
-  const live = useLive("timeline", { q, ...rangeOf(params), failures }, { off: !q });
+  const live = useLive("timeline", { search: q, ...rangeOf(params), failures }, { off: !q });
   const { history } = useProcess().info;
   const [asked, setRanged] = useState(false);
   const ranged = asked || params.from || params.to;
   const timeline = live.data;
+  const [only, another] = timeline?.similar ?? [];
+  useEffect(() => {
+    if (only && !another) location.replace(link("timeline", { q: only }));
+  }, [only, another]);
   if (!q)
     return (
       <>

@@ -100,6 +100,7 @@ enum class StepRole : uint8_t {
   groups,      // its children run for a group of messages
   saga,
   saga_step,
+  saga_decision,  // a saga takes it by itself, without a span
 };
 
 struct StepTraits {
@@ -128,6 +129,7 @@ struct StepTraits {
   StepRole role = StepRole::other;
   std::string_view store_option = {};  // without it, the step keeps its state in memory
 
+  bool polls = false;        // it reads from one endpoint, which can be computed
   bool copies = false;       // as Registry::allow_copies()
   bool never_waits = false;  // but for its children or its target. It goes without saying if pure
   bool keeps_body = false;   // it passes the body on, and reads it only in its options and children

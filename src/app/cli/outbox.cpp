@@ -120,10 +120,10 @@ void add_looking(CLI::App& parent, int& code) {
                     "Looks for what is wrong; exit code 1 and advice when it finds something",
                     {"--name orders --url postgresql://localhost/shop",
                      "--name orders --url shop.db --max-age 30s --json"});
-  checks.value("--max-age", checks.own->max_age, "DURATION", "How old the oldest due row may be")
+  checks.filter("--max-age", checks.own->max_age, "DURATION", "How old the oldest due row may be")
       ->capture_default_str();
   checks
-      .value("--max-transaction", checks.own->max_transaction, "DURATION",
+      .filter("--max-transaction", checks.own->max_transaction, "DURATION",
              "How long a transaction may be open (PostgreSQL)")
       ->capture_default_str();
   checks.works(verify);
@@ -147,8 +147,8 @@ void add_changing(CLI::App& parent, int& code) {
                  "Deletes sent rows, or dead ones with --state dead, in chunks",
                  {"--older-than 7d --name orders --url shop.db"});
   old.app->remove_option(old.app->get_option("--json"));
-  old.value("--state", old.own->state, "sent|dead", "sent (default) or dead");
-  old.value("--older-than", old.own->older_than, "DURATION",
+  old.filter("--state", old.own->state, "sent|dead", "sent (default) or dead");
+  old.filter("--older-than", old.own->older_than, "DURATION",
             "Sent (or, if dead, written) longer ago than this");
   old.app->add_option("--reason", old.own->reason, "Is recorded for dead rows");
   old.yes();

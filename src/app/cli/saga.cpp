@@ -66,12 +66,12 @@ int show_saga(DatabaseSession& session, const operate::Options& given, const Obj
 
 void add_saga_filters(operate::Verb& verb) {
   operate::Options& given = *verb.options;
-  verb.value("--name", given.type, "NAME", "Like --type: sagas of this name")->excludes("--type");
+  verb.filter("--name", given.type, "NAME", "Like --type: sagas of this name")->excludes("--type");
   verb.value("--status", given.status, "STATUS", "Sagas with this status")
       ->check(CLI::IsMember(
           std::vector<std::string>(std::begin(saga::kStatuses), std::end(saga::kStatuses))));
-  verb.value("--step", given.step, "STEP", "Sagas at this step, with any item");
-  verb.value("--error", given.error, "TEXT", "Sagas whose last error has this text in it");
+  verb.filter("--step", given.step, "STEP", "Sagas at this step, with any item");
+  verb.filter("--error", given.error, "TEXT", "Sagas whose last error has this text in it");
 }
 
 }  // namespace

@@ -5,6 +5,9 @@
 #include "app/cli/common.hpp"
 #include "app/summary.hpp"
 #include "engine/catalog/catalog_names.hpp"
+#include "app/cli/upgrade_hints.hpp"
+#include "dsl/yaml_reader.hpp"
+#include "rt/files/text_file.hpp"
 
 namespace drom::cli {
 namespace {
@@ -13,6 +16,7 @@ struct ValidateOptions {
   FileOptions files;
   bool each = false;
   size_t threads = 1;
+  std::string upgrade_from;
 };
 
 EngineOptions checking() {
@@ -48,6 +52,15 @@ void survey(const std::vector<std::string>& files, const Inputs& inputs, Summary
   summary.add(files, app.engine().diagnostics());
 }
 
+void print_upgrade_hints(const Inputs& inputs, App& app, const std::string& release) {
+  for (const std::string& file : inputs.files) {
+    ContextSpec spec;
+    Diagnostics reported;
+    read_yaml(file::read_text(file).value_or(""), file, app.registry(), spec, reported);
+    for (const std::string& hint : upgrade_hints(spec, release)) std::puts(hint.c_str());
+  }
+}
+
 int validate(const ValidateOptions& options) {
   Inputs inputs;
   int exit_code = read_inputs(options.files, inputs);
@@ -67,6 +80,7 @@ int validate(const ValidateOptions& options) {
   if (loaded)
     for (const RoutePlacement& route : app->engine().placement())
       std::printf("%s\n", route.text().c_str());
+  if (loaded && !options.upgrade_from.empty()) print_upgrade_hints(inputs, *app, options.upgrade_from);
   const bool folder = std::ranges::any_of(options.files.files, [](const std::string& name) {
     std::error_code ignored;
     return std::filesystem::is_directory(name, ignored);
@@ -88,6 +102,9 @@ void add_validate(CLI::App& app, int& exit_code) {
   add_file_options(*verb, options->files, false);
   verb->add_flag("--each", options->each,
                  "Checks each file as a program of its own, and prints only the summary");
+  verb->add_option("--upgrade-from", options->upgrade_from, "Also prints the steps that can get another result than in this release")
+      ->check(CLI::IsMember({"0.1.0", "0.2.0"}))
+      ->excludes("--each");
   add_threads_option(*verb, options->threads,
                      "Also prints on how many of these threads each route would run, and why");
   verb->footer(

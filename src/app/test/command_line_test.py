@@ -17,6 +17,24 @@ class CommandLine(unittest.TestCase):
                 ran = subprocess.run([PROGRAM, "validate", *line.split()], cwd=folder, capture_output=True, text=True)
                 self.assertEqual((ran.returncode, ran.stderr), (0, ""), line)
 
+    def test_validate_finds_what_an_upgrade_changes(self):
+        with tempfile.TemporaryDirectory() as folder:
+            (Path(folder) / "a.yaml").write_text("""\
+- from:
+    uri: direct:a
+    steps:
+      - throttle: {constant: 1}
+      - split: {simple: "${body}", timeout: 1s, parallelProcessing: true, steps: [log: x]}
+      - split: {simple: "${body}", timeout: 1s, parallelProcessing: true, failOnTimeout: true, steps: [log: x]}
+      - setHeader: {name: JMSMessageID, constant: a}
+      - transacted: {}
+      - throttle: {constant: 1}
+""")
+            for release, places in (("0.2.0", ["7"]), ("0.1.0", ["5", "7", "9"])):
+                ran = subprocess.run([PROGRAM, "validate", "a.yaml", "--upgrade-from", release], cwd=folder, capture_output=True, text=True)
+                *hints, last = ran.stdout.splitlines() or [ran.stderr]
+                self.assertEqual(([hint.split(":")[1] for hint in hints], last), (places, "OK"))
+
     def test_a_log_endpoint_that_is_off_prints_nothing(self):
         with tempfile.TemporaryDirectory() as folder:
             (Path(folder) / "a.yaml").write_text(

@@ -130,6 +130,11 @@ async<Result<std::string>> find_stream(Client& client, std::string subject) {
   co_return missing;
 }
 
+async<bool> has_stream(Client& client, std::string name) {
+  const Result<Value> known = co_await ask(client, "STREAM.INFO." + name, Object());
+  co_return known.ok();
+}
+
 async<Result<void>> ensure_stream(Client& client, std::string name,
                                   std::vector<std::string> subjects) {
   const Result<Value> known = co_await ask(client, "STREAM.INFO." + name, Object());

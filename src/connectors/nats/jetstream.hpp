@@ -15,6 +15,7 @@ bool read_confirmation(Call& call);
 
 // Returns the name of the stream that stores `subject`.
 async<Result<std::string>> find_stream(Client& client, std::string subject);
+async<bool> has_stream(Client& client, std::string name);
 // Creates a missing stream. An existing one is never changed.
 async<Result<void>> ensure_stream(Client& client, std::string name,
                                   std::vector<std::string> subjects);

@@ -8,6 +8,8 @@
 #include "sql/checkup/checkup.hpp"
 #include "sql/checkup/rights.hpp"
 #include "sql/column.hpp"
+#include "outbox/operate/admin.hpp"
+#include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -147,6 +149,23 @@ async<> check_standbys(sql::Database& database, int64_t wanted, Findings& out) {
               "see pg_stat_replication");
 }
 
+// Finds a name that the writer and the route spell differently.
+async<> check_unread(sql::Database& database, const RelayModes& ours, Findings& out) {
+  const auto names = co_await sql::table_suffixes(database, "outbox_");
+  if (!names) co_return;
+  for (const std::string& name : *names) {
+    const std::string table = "outbox_" + name;
+    // The log, the archive and the subscribers of a table begin with its name.
+    const auto is_ours = [&](const auto& one) { return (table + "_").starts_with(one.first.second + "_"); };
+    if (std::ranges::any_of(ours, is_ours)) continue;
+    const Result<Backlog> waiting = co_await backlog(database, own_shape(table));
+    if (!waiting || waiting->due == 0) continue;
+    const Result<bool> read = co_await has_relay(database, table);
+    if (read && !*read)
+      out.warning(ailment::kSetting, "events wait in " + table + ", and no relay reads that table", "check the name after outbox: against the table that the application writes");
+  }
+}
+
 async<> examine_outbox(BuildContext& context, OutboxServices services, OutboxOptions options,
                        bool reads, Findings& out) {
   sql::Database& database = services.database;
@@ -155,6 +174,8 @@ async<> examine_outbox(BuildContext& context, OutboxServices services, OutboxOpt
   const auto tables = sql::table_check(context, database, tables_of(options, reads));
   co_await tables(out);
   if (out.problems.empty()) co_await check_columns(database, options, out);
+  const auto first = services.modes->lower_bound({&database, ""});
+  if (reads && relay == first) co_await check_unread(database, *services.modes, out);
   if (reads && options.standbys_min > 0)
     co_await check_standbys(database, options.standbys_min, out);
   if (options.mode == Mode::cdc && (reads || options.tableless))

@@ -137,6 +137,15 @@ class Sqlite(Case):
         (self.folder / "data/shop?.db").write_text("no database" * 100)
         self.assertIn("its server cannot be used", self.examine(self.routes("SELECT 1")).expect("not a database").unchecked)
 
+    def test_events_that_wait_in_a_table_of_a_similar_name(self):
+        file = self.folder / "shop.db"
+        subprocess.run([PROGRAM, "outbox", "init", "--name", "order", "--url", file, "--apply"], check=True, capture_output=True)
+        routes = [bean("drom.sqlite", file=str(file)), reading("outbox:orders")]
+        self.examine(routes).expect()
+        with closing(sqlite3.connect(file)) as database, database:
+            database.execute("INSERT INTO outbox_order (payload) VALUES ('x')")
+        self.examine(routes).expect("^warning.*events wait in outbox_order, and no relay reads")
+
     def test_beside_its_own_service(self):
         self.examine(self.routes()).expect()
         service = Service(["env", "-C", str(self.folder), PROGRAM, "run", "routes.yaml", *LOCAL], str(self.folder))

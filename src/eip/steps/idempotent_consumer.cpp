@@ -10,6 +10,8 @@
 //
 // This is the pattern to imitate: spec (documentation, validation and schema in one), make, run.
 // Event loop thread.
+#include <bit>
+
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/idempotent_repository.hpp"
 #include "eip/consumer_names.hpp"
@@ -22,6 +24,7 @@
 #include "spi/load/call_sites.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom {
 namespace {
@@ -92,7 +95,7 @@ class IdempotentConsumer final : public AsyncProcessor {
       if ((*fresh)[i])
         inside.push_back(std::move(batch[i]));
       else
-        skip(batch[i]);
+        skip(batch[i], scope);
     }
     if (inside.empty()) co_return;
     co_await children_->run(inside, scope);
@@ -117,7 +120,7 @@ class IdempotentConsumer final : public AsyncProcessor {
       co_return;
     }
     if (!*fresh && options_.skip_duplicate) {
-      skip(exchange);
+      skip(exchange, scope);
       co_return;
     }
     if (!*fresh) {
@@ -164,7 +167,10 @@ class IdempotentConsumer final : public AsyncProcessor {
     co_await remove(key, owner, log, route);
   }
 
-  void skip(Exchange& exchange) {
+  void skip(Exchange& exchange, const Scope& scope) {
+    const LogLevel level = std::has_single_bit(++logged_) ? LogLevel::info : LogLevel::debug;
+    if (scope.log.enabled(level))
+      log_about(exchange, scope.log)->write(level, scope.route, std::string(scope.step) + " skips a duplicate (" + std::to_string(logged_) + " so far)");
     exchange.properties.set(kDuplicate, true);
     if (!exchange.unit) {
       ++skipped_;
@@ -273,6 +279,7 @@ class IdempotentConsumer final : public AsyncProcessor {
   IdempotentRepository& repository_;
   std::unique_ptr<Pipeline> children_;
   uint64_t& skipped_;
+  uint64_t logged_ = 0;  // the 1st, 2nd, 4th ... duplicate are logged as info
 };
 
 ConfigSpec idempotent_consumer_spec() {

@@ -308,11 +308,13 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
   const bool answered =
       is_not_found(*exchange.error) && exchange.pattern == ExchangePattern::in_out;
   const bool quiet = handled || continued || buried || exchange.kept || answered;
+  // Its source decides whether it comes again.
+  const bool returns = !quiet && exchange.delivery != 0 && exchange.pattern != ExchangePattern::in_out;
   const LogLevel level = quiet ? LogLevel::debug : policy.exhausted_level;
   if (level != LogLevel::off && scope.log.enabled(level))
     log_about(exchange, scope.log)
         ->write(level, scope.route,
-                "gave up at " + exchange.error->where + attempts_text(attempts) + " [" +
+                (returns ? "failed at " : "gave up at ") + exchange.error->where + attempts_text(attempts) + " [" +
                     std::string(to_string(exchange.error->kind)) +
                     "]: " + exchange.error->message() + exchange_text(exchange, scope));
   if (!clause && !buried) {

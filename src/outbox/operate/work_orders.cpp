@@ -108,8 +108,11 @@ OutboxWork::Outcome OutboxWork::choose(const work::Order& order, const WorkRows&
   const bool replays = order.action == "replay";
   Outcome out;
   std::set<std::string> taken;
+  std::map<std::string_view, WorkRows::const_iterator> by_id;
+  for (auto row = found.begin(); row != found.end(); ++row) by_id.emplace(row->item.id, row);
   for (const std::string& id : order.ids) {
-    const auto row =
+    const auto exact = by_id.find(id);
+    const auto row = exact != by_id.end() ? exact->second :
         std::ranges::find_if(found, [&](const WorkRow& one) { return has_id(one, id); });
     if (!taken.insert(row == found.end() ? id : row->item.id).second) continue;
     std::string why;

@@ -163,7 +163,7 @@ class Cli(unittest.TestCase):
         self.fill()
         self.assertEqual(self.call("retry", "2").stdout, "1 row will be tried again\n")
         result = self.call("retry", "2", "4", "99", code=1)
-        self.assertIn("row 2 is due; retry takes rows that are retrying, parked or dead", result.stderr)
+        self.assertIn("row 2 is due; retry takes rows that are dead, parked or waiting", result.stderr)
         self.assertIn("row 4 is sent", result.stderr)
         self.assertIn("there is no row 99", result.stderr)
         self.assertEqual(self.call("retry", "--state", "parked").stdout, "1 row will be tried again\n")

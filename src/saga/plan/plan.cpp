@@ -177,7 +177,7 @@ class Reader {
     const Places::Inside shown(context_, {.id = text.name + "/wait",
                                           .name = "sagaWait",
                                           .label = text.name,
-                                          .where = config.where()});
+                                          .where = config.where(), .traits = {.role = StepRole::saga_decision}});
     Branch branch{add(std::move(text), rule, config)};
     const Forward before = forward_;
     Forward after = before;
@@ -228,7 +228,7 @@ class Reader {
         config.has("name") ? config.text("name") : name_of_block(spec, "reject");
     const Places::Inside shown(
         context_,
-        {.id = name, .name = spec.name, .label = label_of(spec, "reason"), .where = spec.where});
+        {.id = name, .name = spec.name, .label = label_of(spec, "reason"), .where = spec.where, .traits = {.role = StepRole::saga_decision}});
     add({name, {}, {expression(name + "/reason", spec, config, "reason", Use::value)}},
         in.rule(Kind::reject), config);
   }

@@ -1,6 +1,7 @@
 #include "app/cli/operate/client.hpp"
 
 #include <filesystem>
+#include <set>
 
 #include "app/cli/operate/words.hpp"
 #include "config/secrets.hpp"
@@ -51,7 +52,25 @@ std::unique_ptr<Client> named_source(const Where& where, int& exit_code) {
   return out;
 }
 
-Result<Processes> chosen_processes(const std::string& wanted, bool only_one) {
+// True if all have the same stores, and one of them sees all the others in its databases.
+bool are_twins(const Processes& processes) {
+  std::set<std::set<std::string>> stores;
+  bool shared = false;
+  for (const admin::LocalEngine& process : processes) {
+    const std::unique_ptr<Client> client = local_client(process);
+    const Result<Answer> own = client->get("stores"), nodes = client->get("nodes");
+    if (!own || !nodes) return false;
+    std::set<std::string> ids, seen;
+    for (const Answer& store : (*own)["stores"].items()) ids.insert(store["id"].text());
+    stores.insert(std::move(ids));
+    for (const Answer& node : (*nodes)["nodes"].items()) seen.insert(node["url"].text());
+    shared |= std::ranges::all_of(processes, [&](const auto& one) { return one.pid == process.pid || seen.contains(one.url); });
+  }
+  return shared && stores.size() == 1;
+}
+
+Result<Processes> chosen_processes(const Where& where, bool only_one) {
+  const std::string& wanted = where.process;
   const Processes all = admin::local_engines();
   if (all.empty())
     return Error(ErrorKind::not_connected, "no running drom was found on this machine",
@@ -71,6 +90,8 @@ Result<Processes> chosen_processes(const std::string& wanted, bool only_one) {
     return !std::filesystem::equivalent(process.folder, ".", ignored);
   });
   if (here.size() == 1) return here;
+  if (here.empty()) here = out;
+  if (where.any_twin && are_twins(here)) return Processes{here.front()};
   return Error(ErrorKind::config, "several processes run: " + names_of(out),
                "choose one with --process NAME or --process PID");
 }
@@ -84,7 +105,7 @@ Clients connect_to(const Where& where, bool only_one, int& exit_code) {
   } else if (has_files || !where.url.empty()) {
     if (std::unique_ptr<Client> named = named_source(where, exit_code))
       out.push_back(std::move(named));
-  } else if (const Result<Processes> processes = chosen_processes(where.process, only_one)) {
+  } else if (const Result<Processes> processes = chosen_processes(where, only_one)) {
     const bool alone = admin::local_engines().size() == 1;
     for (const admin::LocalEngine& process : *processes) {
       out.push_back(local_client(process));

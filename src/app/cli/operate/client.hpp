@@ -52,6 +52,7 @@ struct Where {
   bool all_schemas = false;  // of the database at `url`
   AddStores stores;          // of that database; null: all that it holds
   bool needs_token = true;   // false: a port at `url` gets that of the environment, or none
+  bool any_twin = false;     // of several processes with the same stored work, any can answer
 };
 inline constexpr const char* kHowToOpenThePort =
     "a process is found if this user has started it with --management-port PORT";

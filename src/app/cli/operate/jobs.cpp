@@ -12,6 +12,7 @@
 #include "app/cli/operate/stores.hpp"
 #include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_print.hpp"
+#include "rt/environment.hpp"
 
 namespace drom::cli::operate {
 namespace {
@@ -177,7 +178,8 @@ class Jobs {
   }
 
   Object with_signature(Object order) const {
-    order.set("actor", os_user());
+    const std::string named = options_.scope == Scope::dead ? "" : environment_variable("USER").value_or("");
+    order.set("actor", named.empty() ? os_user() : named);
     if (!options_.reason.empty()) order.set("reason", options_.reason);
     return order;
   }

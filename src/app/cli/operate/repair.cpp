@@ -52,7 +52,10 @@ class Repair {
     return is(Scope::sagas) ? "saga" : is(Scope::groups) ? "group" : "timer";
   }
   std::string rule(const Answer& store) const {
-    const std::vector<std::string> phases = phases_of(store, change_.action);
+    std::vector<std::string> phases = phases_of(store, change_.action);
+    if (is(Scope::sagas) && change_.action == "retry")
+      return "only a parked saga can be retried, or one that waits for another attempt";
+    if (is(Scope::outbox) && change_.action == "retry") phases = {"dead", "parked", "waiting"};
     std::string out = change_.action + " takes " + noun() + "s that are ";
     for (size_t i = 0; i < phases.size(); ++i)
       out += (i == 0 ? "" : i + 1 == phases.size() ? " or " : ", ") + phases[i];
@@ -73,7 +76,7 @@ class Repair {
 
   Result<void> check() const {
     if (!items_.has_names() && !items_.has_filter() && !options_.all && options_.store.empty())
-      return Error(ErrorKind::config, "say which " + noun() + "s",
+      return Error(ErrorKind::config, is(Scope::sagas) ? "a saga is required" : "say which " + noun() + "s",
                    "give ids, --key, --type, --state, --older-than or --all");
     const bool asks = change_.action == "discard"
                           ? ::isatty(STDIN_FILENO) != 0
@@ -112,8 +115,13 @@ class Repair {
           why = noun() + " " + name + " is " + found->front()["state"].text() + "; " +
                 rule(store_of(found->front()));
         if (Result<void> clear = check_meaning(name, by_id, *found); !clear) return clear;
+        // A row that waits for its own time will be tried without an order.
+        const auto waits = std::ranges::count_if(*found, [&](const Answer& item) {
+          return is(Scope::outbox) && change_.action == "retry" && item["phase"].text() == "scheduled";
+        });
+        scheduled_ += waits;
         std::erase_if(*found, [&](const Answer& item) { return action_for(item).empty(); });
-        if (found->empty()) refused_.push_back(why);
+        if (found->empty() && waits == 0) refused_.push_back(why);
         for (const Answer& item : *found) {
           by_action[action_for(item)].push_back(item);
           chosen_.emplace_back(name, item);
@@ -156,7 +164,7 @@ class Repair {
   int act() {
     Answers jobs;
     int code = carry_out_quietly(client_, options_, change_, jobs);
-    int64_t changed = 0;
+    int64_t changed = scheduled_;
     for (const Answer& job : jobs) {
       changed += job["changed"].number();
       // An item that has left a filter meanwhile is no error.
@@ -227,6 +235,7 @@ class Repair {
   std::vector<std::string> actions_{change_.action};    // of the API, which this verb stands for
   std::vector<std::pair<std::string, Answer>> chosen_;  // with the name that each was given by
   std::vector<std::string> refused_;
+  int64_t scheduled_ = 0;
 };
 
 }  // namespace

@@ -6,6 +6,7 @@ int ask_one(const Options& options, const Command& command) {
   int code = kFailed;
   // A selection such as --all must not reach the work of other applications.
   Where where = options.where;
+  where.any_twin = true;
   if (options.store.find_first_of(":@") != std::string::npos) where.all_schemas = true;
   const std::unique_ptr<Client> client = connect_one(where, code);
   return client ? command(*client, options) : code;
@@ -23,6 +24,11 @@ Verb::Verb(CLI::App& parent, const std::string& name, const char* doc, const std
     : app(parent.add_subcommand(name, doc)), options(std::move(given)) {
   app->footer(footer);
   app->add_flag("--json", options->json, "Prints one JSON object per line");
+}
+
+CLI::Option* Verb::filter(const char* name, std::string& target, const char* type, const char* doc) {
+  if (options->scope != Scope::outbox && options->scope != Scope::sagas) return value(name, target, type, doc);
+  return app->add_option(name, target, doc)->type_name(type);
 }
 
 void Verb::asks(Command command, int& exit_code, Ask ask) {
@@ -48,14 +54,14 @@ void Verb::times() {
 }
 
 void Verb::filters() {
-  value("--key", options->key, "KEY", "Those of this key");
-  value("--type", options->type, "TYPE", "Those of this type");
+  filter("--key", options->key, "KEY", "Those of this key");
+  filter("--type", options->type, "TYPE", "Those of this type");
   times();
-  value("--older-than", options->older_than, "DURATION", "Like --to")->excludes("--to");
+  filter("--older-than", options->older_than, "DURATION", "Like --to")->excludes("--to");
 }
 
 void Verb::state() {
-  value("--state", options->state, "STATE",
+  filter("--state", options->state, "STATE",
         "Those that are open, scheduled, due, running, retrying, parked, dead or done");
 }
 

@@ -35,6 +35,9 @@ class Verb {
     return name[0] == '-' ? option->allow_extra_args(false) : option;
   }
 
+  // Like value(). `drom outbox` and `drom saga` take an empty one for none.
+  CLI::Option* filter(const char* name, std::string& target, const char* type, const char* doc);
+
   void asks(Command command, int& exit_code, Ask ask = ask_one);
   void times();
   void filters();  // with times()

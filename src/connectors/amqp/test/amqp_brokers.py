@@ -143,8 +143,8 @@ class JmsBroker(AnyBroker):
         routes = route("amqp:@in?maximumDeliveries=3", hangs, body("${body} " + COUNT), "amqp:@out")
         for starts in range(40):  # Artemis does not count every lost connection
             self.start(routes)
-            self.service.until(lambda n=starts: len(re.findall("] began|gave up", self.service.log())) > n, "it runs or is set aside")
-            if "gave up" in self.service.log():
+            self.service.until(lambda n=starts: len(re.findall("] began|failed at", self.service.log())) > n, "it runs or is set aside")
+            if "failed at" in self.service.log():
                 break
             self.service.kill()
         self.assertEqual(self.dead(), "killer")

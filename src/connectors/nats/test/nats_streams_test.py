@@ -220,6 +220,8 @@ class Streams(Case):
         )
         self.assertIn("has max_deliver", self.command("doctor", route(source(), OUT)))
         self.assertIn("no stream stores 'other'", self.command("doctor", route("direct:a", {"to": stream("other")})))
+        self.assertIn("the stream in does not store 'other'",
+                      self.command("doctor", route("direct:a", {"to": stream("other", jetstreamName="in")})))
         self.until_logged(self.start(route(source(), OUT)), "has max_deliver")
 
     def test_headers_that_the_library_cannot_read_stop_nothing(self):

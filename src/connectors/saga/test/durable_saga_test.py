@@ -242,7 +242,7 @@ class Sqlite(unittest.TestCase):
         for key in "12":
             self.assertEqual(self.post(node, "/start?n=" + key), "waiting")
         self.calls.clear()
-        self.assertIn("retry takes sagas that are", self.cli("retry", "order/1", code=1))
+        self.assertIn("only a parked saga", self.cli("retry", "order/1", code=1))
         self.assertIn("there is no saga", self.cli("show", "order/3", code=1))
         self.cli("abandon", "order/2")
         self.cli("compensate", "order/1", "--reason", "by phone")
@@ -250,7 +250,7 @@ class Sqlite(unittest.TestCase):
         self.assertEqual(json.loads(self.cli("list", "--json"))["step"], "b")
         until(lambda: 'drom_saga_parked{service="sagas"} 1' in self.page("/metrics"))
         self.answers.clear()
-        self.assertIn("say which sagas", self.cli("retry", code=64))
+        self.assertIn("saga is required", self.cli("retry", code=64))
         self.assertIn("no saga is parked", self.cli("retry", "--all", "--name", "other"))
         self.cli("retry", "--all")
         self.reaches("compensated")
