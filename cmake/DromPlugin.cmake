@@ -99,6 +99,8 @@ function(drom_register target namespace all type)
     string(APPEND calls "  register_${name}(into);\n")
   endforeach()
   set(source ${PROJECT_BINARY_DIR}/generated/register_${all}.cpp)
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/include/generated/${all}.hpp  # for tests that register single ones
+    CONTENT "#pragma once\nnamespace ${namespace} {\nclass ${type};\n${declarations}}\n")
   file(CONFIGURE OUTPUT ${source} CONTENT "namespace ${namespace} {\nclass ${type};\n${declarations}
 void register_${all}([[maybe_unused]] ${type}& into) {\n${calls}}\n}\n")
   target_sources(${target} PRIVATE ${source})

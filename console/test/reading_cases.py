@@ -30,6 +30,18 @@ class Reading(DeskCase):
         flow.get_by_role("link", name="undo seat").click()
         expect(self.card("Step sagaStep")).to_contain_text("undo seat")
 
+    def test_the_search_takes_a_part_of_a_key_in_any_case(self):
+        self.start()
+        for key in ("T-2003", "T-2004"):
+            self.send("/in/parcels?key=" + key, "box")
+        self.open()
+        self.search("t-200")
+        expect(self.card("Similar keys").get_by_role("link")).to_have_text(["T-2003", "T-2004"])
+        self.page.get_by_role("searchbox").fill("2004")
+        self.page.keyboard.press("Enter")
+        expect(self.page.get_by_role("heading", level=1)).to_have_text("T-2004")
+        expect(self.page.get_by_role("status")).to_contain_text("outbox parcels")
+
     def test_no_page_of_a_booking_has_an_internal_name(self):
         self.start(BOOKING)
         self.send("/trips", '{"id":"t1","legs":["OSL"],"total":300}')

@@ -5,6 +5,7 @@
 #include "admin/breaker_orders.hpp"
 #include "admin/jobs.hpp"
 #include "admin/nodes.hpp"
+#include "admin/readings.hpp"
 #include "admin/route_pages.hpp"
 #include "base/host_name.hpp"
 #include "base/utf8.hpp"
@@ -16,7 +17,6 @@
 #include "resilience/breaker_board.hpp"
 #include "rt/process_stats.hpp"
 #include "spi/operate/route_control.hpp"
-#include "admin/readings.hpp"
 
 namespace drom::admin {
 namespace {

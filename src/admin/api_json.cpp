@@ -16,12 +16,6 @@ constexpr size_t kBodyMax = size_t{1} << 20;
 constexpr size_t kBodyInListMax = size_t{64} << 10;
 constexpr size_t kErrorMax = 4000;
 
-std::string_view start_of(std::string_view text, size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  for (int i = 0; i < 3 && is_utf8_tail(text[bytes_max]); ++i) --bytes_max;
-  return text.substr(0, bytes_max);
-}
-
 std::string header_text(const Value& value) { return valid_utf8(value.to_text()); }
 
 }  // namespace
@@ -38,7 +32,7 @@ Value json_time(std::optional<WallTime> time) {
 }
 
 std::string Presenter::text(std::string_view text) const {
-  return valid_utf8(start_of(mask_secrets(known_(std::string(text))), kErrorMax));
+  return valid_utf8(utf8_prefix(mask_secrets(known_(std::string(text))), kErrorMax));
 }
 
 List Presenter::texts(const std::vector<std::string>& texts) const {
@@ -78,7 +72,7 @@ Value Presenter::item(const std::string& store, const work::Item& item) const {
 Value Presenter::message(const work::StoredMessage& stored, size_t bytes_max) const {
   const work::StoredMessage shown = work::masked(stored);
   const std::string whole = known_(shown.body);
-  const std::string_view body = start_of(whole, bytes_max);
+  const std::string_view body = utf8_prefix(whole, bytes_max);
   const bool is_text = find_invalid_utf8(body) == std::string_view::npos &&
                        body.find('\0') == std::string_view::npos;
   Object headers;

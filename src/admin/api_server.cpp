@@ -49,8 +49,7 @@ void send_file(http::Responder& responder, const ConsoleFile& file, const http::
 
 Result<void> read_query(std::string_view rest, std::map<std::string, std::string>& out) {
   while (!rest.empty()) {
-    const std::string_view pair = rest.substr(0, rest.find('&'));
-    rest.remove_prefix(std::min(rest.size(), pair.size() + 1));
+    const std::string_view pair = take_field(rest, '&');
     if (pair.empty()) continue;
     const size_t equals = std::min(pair.find('='), pair.size());
     const auto name = http::unescape(pair.substr(0, equals), true);

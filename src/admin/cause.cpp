@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "drom/base/value.hpp"
 
@@ -11,7 +12,6 @@ namespace {
 
 constexpr size_t kCauseMax = 640;
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_word_part(char c) {
   return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '_' ||
          static_cast<unsigned char>(c) >= 0x80U;
@@ -102,9 +102,8 @@ std::string cause_of(std::string_view error, std::string_view key) {
     before = rest[size - 1];
     rest.remove_prefix(size);
   }
-  size_t end = std::min(out.size(), kCauseMax);
-  while (end < out.size() && end > 0 && is_utf8_tail(out[end])) --end;
-  return end == 0 ? "no reason is stored" : out.substr(0, end);
+  out.resize(utf8_prefix(out, kCauseMax).size());
+  return out.empty() ? "no reason is stored" : out;
 }
 
 }  // namespace drom::admin

@@ -4,11 +4,11 @@
 #include <set>
 
 #include "admin/api_json.hpp"
+#include "admin/runtime_file.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "rt/process_stats.hpp"
 #include "sql/leases.hpp"
-#include "admin/runtime_file.hpp"
 
 namespace drom::admin {
 

@@ -32,7 +32,10 @@ Value Readings::to_value() const {
   for (const auto& [at, totals] : taken_) {
     List routes;
     for (size_t i = 0; i < totals.size(); ++i)
-      routes.push_back(json({{"id", routes_[i]}, {"count", json_count(totals[i].count)}, {"errors", json_count(totals[i].errors)}, {"seconds", totals[i].seconds}}));
+      routes.push_back(json({{"id", routes_[i]},
+                             {"count", json_count(totals[i].count)},
+                             {"errors", json_count(totals[i].errors)},
+                             {"seconds", totals[i].seconds}}));
     readings.push_back(json({{"now", json_time(at)}, {"routes", routes}}));
   }
   return json({{"readings", readings}});

@@ -225,9 +225,10 @@ async<Result<Value>> WorkPages::timeline(Arguments given) const {
   work::WorkBoard::Stores all;
   std::ranges::transform(stores.all, std::back_inserter(all), &NamedStore::work);
   const history::Search search{given.text(given.has("q") ? "q" : "search"), given.time("from"),
-                         given.time("to"), given.flag("failures")};
-  const Timeline line = co_await read_timeline(all, databases_of(engine_), search, engine_.registry(),
-                         history::is_on(engine_), engine_.clock().wall());
+                               given.time("to"), given.flag("failures")};
+  const Timeline line =
+      co_await read_timeline(all, databases_of(engine_), search, engine_.registry(),
+                             history::is_on(engine_), engine_.clock().wall());
   std::set<std::string> keys;
   if (given.has("search") && line.stored.empty() && line.moments.empty())
     keys = co_await keys_with(stores, search.text);

@@ -6,6 +6,7 @@
 #include <sstream>
 #include <utility>
 
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "config/suggest.hpp"
 #include "dsl/yaml_reader.hpp"
@@ -52,14 +53,10 @@ std::vector<KeyLine> key_lines(const std::string& text) {
   return out;
 }
 
-bool is_one_of(std::string_view word, std::initializer_list<std::string_view> words) {
-  return std::ranges::find(words, word) != words.end();
-}
-
 bool names_camel_resource(const KeyLine& line) {
   if (line.key == "apiVersion") return line.value.starts_with("camel.apache.org/");
   return line.key == "kind" &&
-         is_one_of(line.value, {"Integration", "Kamelet", "KameletBinding", "Pipe"});
+         is_among(line.value, {"Integration", "Kamelet", "KameletBinding", "Pipe"});
 }
 
 // A misspelt item and a step outside of a route count too.

@@ -43,4 +43,44 @@ std::optional<std::string> from_hex(std::string_view text) {
   return out;
 }
 
+void append_percent(std::string& out, char byte) {
+  constexpr std::string_view kUpper = "0123456789ABCDEF";
+  const auto bits = static_cast<unsigned char>(byte);
+  ((out += '%') += kUpper[bits >> 4U]) += kUpper[bits & 15U];
+}
+
+std::string percent_encode(std::string_view text, std::string_view kept) {
+  std::string out;
+  out.reserve(text.size());
+  for (const char c : text) {
+    const bool plain = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+    if (plain || kept.find(c) != kNone)
+      out += c;
+    else
+      append_percent(out, c);
+  }
+  return out;
+}
+
+int percent_byte(std::string_view text, size_t at) {
+  if (text[at] != '%' || at + 2 >= text.size()) return -1;
+  const int high = hex_digit(text[at + 1]), low = hex_digit(text[at + 2]);
+  return high < 0 || low < 0 ? -1 : (high * 16) + low;
+}
+
+std::string percent_decode(std::string_view text, bool form) {
+  std::string out;
+  int depth = 0;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text.substr(i).starts_with("${")) ++depth;
+    if (text[i] == '}' && depth > 0) --depth;
+    const int byte = percent_byte(text, i);
+    out += byte >= 0                              ? static_cast<char>(byte)
+           : form && depth == 0 && text[i] == '+' ? ' '
+                                                  : text[i];
+    if (byte >= 0) i += 2;
+  }
+  return out;
+}
+
 }  // namespace drom

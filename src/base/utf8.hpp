@@ -15,6 +15,16 @@ std::string valid_utf8(std::string_view text);
 void append_utf8(std::string& out, uint32_t code);
 // True for continuation bytes.
 constexpr bool is_utf8_tail(char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80U; }
+// At most `bytes_max` bytes, cut between two characters.
+constexpr std::string_view utf8_prefix(std::string_view text, size_t bytes_max) {
+  while (bytes_max > 0 && bytes_max < text.size() && is_utf8_tail(text[bytes_max])) --bytes_max;
+  return text.substr(0, bytes_max);
+}
+// A text of more than `bytes_max` bytes is cut to `bytes_kept`, and gets "...".
+inline std::string abbreviated(std::string_view text, size_t bytes_max, size_t bytes_kept) {
+  return text.size() <= bytes_max ? std::string(text)
+                                  : std::string(utf8_prefix(text, bytes_kept)) + "...";
+}
 size_t count_characters(std::string_view text);
 // Valid UTF-8 without control characters other than white space.
 bool is_plain_text(std::string_view text);

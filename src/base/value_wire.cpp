@@ -163,4 +163,14 @@ std::optional<Value> read_wire(std::string_view bytes) {
   return out;
 }
 
+size_t footprint(const Value& value) {
+  size_t out = sizeof(Value) + value.raw().size();
+  if (const List* const list = value.as_list())
+    for (const Value& item : *list) out += footprint(item);
+  if (const Object* const object = value.as_object())
+    for (const auto& [name, item] : *object)
+      out += sizeof(std::string) + name.size() + footprint(item);
+  return out;
+}
+
 }  // namespace drom

@@ -16,5 +16,7 @@ bool append_exact(std::string& out, const Value& value, int depth = 0);
 std::optional<Value> read_wire(std::string_view bytes);
 // Removes the first of several values from `bytes`.
 std::optional<Value> take_wire(std::string_view& bytes);
+// About how much memory it takes, for limits.
+size_t footprint(const Value& value);
 
 }  // namespace drom

@@ -2,7 +2,6 @@
 
 #include "broker/session.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/redelivering.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::broker {
@@ -35,13 +34,15 @@ class BrokerConsumer final : public Consumer, public HoldAware, public Redeliver
   ConsumerTraits traits() const override {
     if (source_->parts.traits) return *source_->parts.traits;
     const SourceOptions& options = source_->parts.options;
+    const Features& features = source_->parts.features;
+    const size_t most = features.own_flow ? std::min(kPollMax, options.prefetch) : kPollMax;
     return {.in_flight_max = options.concurrent,
-            .keyed = true,
-            .poll_max = std::max(kPollMax, options.concurrent),
+            .keyed = features.keyed,
+            .poll_max = std::max(most, options.concurrent),
             .window = options.prefetch,
             .unsettled_max = options.prefetch,
             .overtakes = true,
-            .reports_reads = true};
+            .reports_reads = !features.own_flow};
   }
   std::string name_of(const Exchange& exchange) const override {
     const auto& name = source_->parts.crash_name;

@@ -68,6 +68,7 @@ struct Features {
   // The broker pushes as many messages as the connector allows in pace(). So a fetch() is always
   // under way, and has no limit.
   bool own_flow = false;
+  bool keyed = true;  // false: no message has a key
 };
 
 struct SourceParts {

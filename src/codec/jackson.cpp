@@ -73,13 +73,13 @@ Result<void> check_finite(const Value& value) {
 
 void Jackson::add_options(ConfigSpec& spec, const std::string& content_type) {
   const OptionSpec options[] = {
-      flag_option("prettyPrint", "Writes with line breaks and indentation."),
+      flag("prettyPrint", "Writes with line breaks and indentation."),
       {.name = "include",
        .type = OptionType::enumeration,
        .doc = "Marshal omits entries of maps that are null (NON_...), or also empty (NON_EMPTY).",
        .fallback = "ALWAYS",
        .values = {"ALWAYS", "USE_DEFAULTS", "NON_NULL", "NON_ABSENT", "NON_DEFAULT", "NON_EMPTY"}},
-      flag_option("useList", "Unmarshal gives a list, or fails."),
+      flag("useList", "Unmarshal gives a list, or fails."),
       {.name = "collectionType", .doc = "A list class means the same as useList."},
       {.name = "enableFeatures",
        .type = OptionType::list,

@@ -10,13 +10,6 @@ namespace drom::codec {
 
 namespace fs = std::filesystem;
 
-OptionSpec flag_option(std::string name, std::string doc, std::string fallback) {
-  return {.name = std::move(name),
-          .type = OptionType::boolean,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback)};
-}
-
 OptionSpec result_size_option() {
   return {.name = "maxResultSize",
           .type = OptionType::size,
@@ -57,15 +50,15 @@ Naming naming_of(const Config& config) {
 
 void add_mapper_options(ConfigSpec& spec, const std::string& content_type) {
   const std::string unused = "Has no effect: there are no Java classes.";
-  spec.options.push_back(
-      flag_option("contentTypeHeader",
-                  "Marshal sets the header Content-Type to " + content_type + ".", "true"));
+  spec.options.push_back(flag("contentTypeHeader",
+                              "Marshal sets the header Content-Type to " + content_type + ".",
+                              "true"));
   spec.options.push_back(tree_type_option());
   for (const char* name : {"moduleClassNames", "jsonView"})
     spec.options.push_back({.name = name, .doc = unused});
   for (const char* name : {"useDefaultObjectMapper", "autoDiscoverObjectMapper",
                            "autoDiscoverSchemaResolver", "allowJmsType", "allowUnmarshallType"})
-    spec.options.push_back(flag_option(name, unused, ""));
+    spec.options.push_back(flag(name, unused, ""));
   for (const char* name : {"objectMapper", "xmlMapper", "moduleRefs"})
     spec.foreign.push_back({name, "leave it out: there are no Java classes here"});
   for (const char* name : {"timezone", "dateFormatPattern"})

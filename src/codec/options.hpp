@@ -6,10 +6,10 @@
 
 #include "codec/type_name.hpp"
 #include "drom/spi/build_context.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom::codec {
 
-OptionSpec flag_option(std::string name, std::string doc, std::string fallback = "false");
 OptionSpec result_size_option();        // maxResultSize
 OptionSpec decompressed_size_option();  // maxDecompressedSize
 OptionSpec tree_type_option();          // unmarshalType

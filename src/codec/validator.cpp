@@ -85,8 +85,8 @@ ConfigSpec validator_spec(const std::string& scheme, const std::string& example_
        .required = true,
        .path = true},
       {.name = "headerName", .doc = "Validates this header instead of the body."},
-      flag_option("failOnNullBody", "A missing body is an error.", "true"),
-      flag_option("failOnNullHeader", "A missing header is an error.", "true"),
+      flag("failOnNullBody", "A missing body is an error.", "true"),
+      flag("failOnNullHeader", "A missing header is an error.", "true"),
   };
   spec.foreign = {{"errorHandler", "catch ValidationException with doTry or onException"}};
   spec.example =

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/first_mistakes.hpp"
 #include "config/secrets.hpp"
@@ -76,10 +77,6 @@ void append_line(std::string& out, const SourceText& source, const Location& whe
   number.insert(0, number.size() < 5 ? 5 - number.size() : 0, ' ');
   out += number + " | " + text + "\n";
   if (where.column > 0) out += std::string(5, ' ') + " | " + std::string(column, ' ') + "^\n";
-}
-
-std::string counted(size_t n, const char* word) {
-  return std::to_string(n) + " " + word + (n == 1 ? "" : "s");
 }
 
 // One mistake can be found twice (an endpoint that two steps use); report it once.

@@ -32,7 +32,7 @@ constexpr Page kPages[] = {
      "global:rate"},
 };
 
-OptionSpec flag(const char* name, const char* doc, const char* fallback = "false") {
+OptionSpec toggle(const char* name, const char* doc, const char* fallback = "false") {
   return {.name = name, .type = OptionType::boolean, .doc = doc, .fallback = fallback};
 }
 
@@ -40,15 +40,17 @@ std::vector<OptionSpec> all_options() {
   return {
       result_type_option(),
       source_option(),
-      flag("pretty", "Indents a JSON or XML result."),
-      flag("trimResult", "Removes white space around a text result."),
-      flag("nested", "Must be false: a result is never evaluated as an expression."),
-      flag("suppressExceptions",
-           "Yields null for a missing value; a predicate does so unless this is written as false."),
-      flag("allowSimple", "Allows ${...} as a name, a number or part of a quoted string.", "true"),
-      flag("allowEasyPredicate", "Allows predicates such as `order.total > 100`.", "true"),
-      flag("writeAsString", "Returns each result as JSON text."),
-      flag("unpackArray", "Unwraps a list of one element."),
+      toggle("pretty", "Indents a JSON or XML result."),
+      toggle("trimResult", "Removes white space around a text result."),
+      toggle("nested", "Must be false: a result is never evaluated as an expression."),
+      toggle(
+          "suppressExceptions",
+          "Yields null for a missing value; a predicate does so unless this is written as false."),
+      toggle("allowSimple", "Allows ${...} as a name, a number or part of a quoted string.",
+             "true"),
+      toggle("allowEasyPredicate", "Allows predicates such as `order.total > 100`.", "true"),
+      toggle("writeAsString", "Returns each result as JSON text."),
+      toggle("unpackArray", "Unwraps a list of one element."),
       {.name = "option",
        .doc =
            "Any of SUPPRESS_EXCEPTIONS, DEFAULT_PATH_LEAF_TO_NULL and ALWAYS_RETURN_LIST, separated by commas."}};

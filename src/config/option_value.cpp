@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "drom/base/time.hpp"
@@ -46,12 +47,7 @@ bool same_option(std::string_view a, std::string_view b) {
   return iequals(plain(a), plain(b));
 }
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  const size_t begin = text.find_first_not_of(kBlanks);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(kBlanks) - begin + 1);
-}
+std::string_view trimmed(std::string_view text) { return trim(text, " \t\r\n"); }
 
 std::optional<int64_t> parse_integer(std::string_view text) {
   text = trimmed(text);
@@ -111,13 +107,10 @@ const std::string* find_enum_value(const OptionSpec& spec, std::string_view text
 
 std::vector<std::string> split_list(std::string_view text) {
   std::vector<std::string> out;
-  while (true) {
-    const size_t comma = text.find(',');
-    const std::string_view item = trimmed(text.substr(0, comma));
-    if (!item.empty()) out.emplace_back(item);
-    if (comma == std::string_view::npos) return out;
-    text.remove_prefix(comma + 1);
-  }
+  while (!text.empty())
+    if (const std::string_view item = trimmed(take_field(text, ',')); !item.empty())
+      out.emplace_back(item);
+  return out;
 }
 
 std::string_view type_phrase(OptionType type) {
@@ -163,10 +156,7 @@ std::string show_number(OptionType type, int64_t value) {
 
 std::string in_quotes(std::string_view text) {
   constexpr size_t kMost = 60;
-  if (text.size() <= kMost) return "'" + std::string(text) + "'";
-  size_t end = kMost;
-  while (end > 0 && is_utf8_tail(text[end])) --end;
-  return "'" + std::string(text.substr(0, end)) + "...'";
+  return "'" + abbreviated(text, kMost, kMost) + "'";
 }
 
 }  // namespace drom

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "base/text.hpp"
 #include "config/renewal.hpp"
 
@@ -11,12 +12,6 @@ namespace {
 bool is_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
          c == '.' || c == '-';
-}
-
-void append_percent(std::string& out, char c) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
-  const auto byte = static_cast<unsigned char>(c);
-  ((out += '%') += kHex[byte >> 4U]) += kHex[byte & 15U];
 }
 
 // The size of the {{...}} at `at`, including nested ones; 0 if there is none.
@@ -92,10 +87,8 @@ bool is_url_text(std::string_view value) {
     if (option_start(value, at + 1) > 0) return true;
   for (size_t i = 0; i < value.size(); ++i) {
     if (is_name(value[i]) || value[i] == '/' || value[i] == '~') continue;
-    const int high = i + 2 < value.size() ? hex_digit(value[i + 1]) : -1;
-    const int low = i + 2 < value.size() ? hex_digit(value[i + 2]) : -1;
-    if (value[i] != '%' || high < 0 || low < 0 || is_name(static_cast<char>(high * 16 + low)))
-      return false;
+    const int byte = percent_byte(value, i);
+    if (byte < 0 || is_name(static_cast<char>(byte))) return false;
     i += 2;
   }
   return true;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/base64.hpp"
+#include "base/hex.hpp"
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
 #include "net/http/wire/http_text.hpp"
@@ -18,21 +19,7 @@ constexpr size_t kTokenMax = 16 * 1024;
 constexpr size_t kAnswerMax = 64 * 1024;
 
 // application/x-www-form-urlencoded: escapes all but letters, digits and safe characters.
-std::string form_encode(std::string_view text) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const bool plain = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                       c == '-' || c == '.' || c == '_' || c == '*';
-    if (plain) {
-      out += c;
-    } else {
-      const auto byte = static_cast<unsigned char>(c);
-      out += {'%', kHex[byte >> 4], kHex[byte & 15]};
-    }
-  }
-  return out;
-}
+std::string form_encode(std::string_view text) { return percent_encode(text, "-._*"); }
 
 void add_field(std::string& form, std::string_view name, std::string_view value) {
   if (!value.empty()) form.append("&").append(name).append("=").append(form_encode(value));

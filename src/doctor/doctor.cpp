@@ -1,5 +1,6 @@
 #include "doctor/doctor.hpp"
 
+#include "base/utf8.hpp"
 #include "config/secrets.hpp"
 #include "credentials/login.hpp"
 #include "engine/engine_properties.hpp"
@@ -68,13 +69,6 @@ std::string one_line(std::string text) {
   return text;
 }
 
-std::string short_subject(std::string text) {
-  if (text.size() <= kSubjectMax) return text;
-  size_t end = kSubjectMax - 3;
-  while ((static_cast<unsigned char>(text[end]) & 0xc0U) == 0x80) --end;
-  return text.substr(0, end) + "...";
-}
-
 bool reaches(const Findings::Address& client, const Findings::Address& server) {
   const auto number = [](const std::string& host) {
     return host == "localhost" ? "127.0.0.1" : host;
@@ -121,7 +115,7 @@ Report examine(Engine& engine, Checkup& checkup, milliseconds limit) {
   std::set<std::string> told;  // several endpoints can lack the same thing
   for (CheckRun& run : runs) {
     out.abandoned = out.abandoned || run.abandoned;
-    const std::string subject = short_subject(shown(run.check.subject));
+    const std::string subject = abbreviated(shown(run.check.subject), kSubjectMax, kSubjectMax - 3);
     const auto add_lines = [&](const char* word, const std::vector<std::string>& texts) {
       for (const std::string& text : texts)
         if (std::string line = word + subject + ": " + shown(text); told.insert(line).second)

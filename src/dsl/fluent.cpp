@@ -1,5 +1,6 @@
 #include "drom/dsl/endpoint_builder.hpp"
 #include "drom/dsl/routes.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
@@ -16,15 +17,7 @@ Location place(const Here& here) {
   return out;
 }
 
-OptionText typed_option(std::string name, std::string text, const Location& where) {
-  OptionText out;
-  out.name = std::move(name);
-  out.text = std::move(text);
-  out.where = where;
-  return out;
-}
-
-OptionText typed_option(std::string name, ExpressionSpec expression, const Location& where) {
+OptionText option_text(std::string name, ExpressionSpec expression, const Location& where) {
   OptionText out;
   out.name = std::move(name);
   out.expression = std::move(expression);
@@ -42,7 +35,7 @@ StepSpec make_spec(std::string name, const Here& here) {
 }
 
 void append(std::vector<OptionText>& to, Named named, const Location& where) {
-  for (const auto& [name, value] : named) to.push_back(typed_option(name, value, where));
+  for (const auto& [name, value] : named) to.push_back(option_text(name, value, where));
 }
 
 void set_parameters(StepSpec& step, const EndpointBuilder& endpoint) {
@@ -53,7 +46,7 @@ void set_parameters(StepSpec& step, const EndpointBuilder& endpoint) {
 
 StepSpec exception_spec(std::string exceptions, const Here& here) {
   StepSpec out = make_spec("onException", here);
-  out.options.push_back(typed_option("exception", std::move(exceptions), out.where));
+  out.options.push_back(option_text("exception", std::move(exceptions), out.where));
   return out;
 }
 
@@ -82,11 +75,11 @@ StepSpec& Steps::add(std::string name, Here here) {
 }
 
 void Steps::set(StepSpec& step, std::string name, std::string text, Here here) {
-  step.options.push_back(typed_option(std::move(name), std::move(text), place(here)));
+  step.options.push_back(option_text(std::move(name), std::move(text), place(here)));
 }
 
 void Steps::set_expression(StepSpec& step, const Expr& expression, Here here) {
-  step.options.push_back(typed_option("expression", expression.spec(), place(here)));
+  step.options.push_back(option_text("expression", expression.spec(), place(here)));
 }
 
 Steps& Steps::named_value(std::string name, std::string key, const Expr& expression, Here here) {
@@ -216,14 +209,14 @@ Steps& Steps::id(std::string name) { return with("id", std::move(name)); }
 Steps& Steps::with(std::string name, std::string value) {
   DROM_ASSERT(!steps_->empty());
   StepSpec& last = steps_->back();
-  last.options.push_back(typed_option(std::move(name), std::move(value), last.where));
+  last.options.push_back(option_text(std::move(name), std::move(value), last.where));
   return *this;
 }
 
 Steps& Steps::with(std::string name, Expr expression) {
   DROM_ASSERT(!steps_->empty());
   StepSpec& last = steps_->back();
-  last.options.push_back(typed_option(std::move(name), expression.spec(), last.where));
+  last.options.push_back(option_text(std::move(name), expression.spec(), last.where));
   return *this;
 }
 
@@ -245,7 +238,7 @@ OnException& OnException::continued(bool value) {
 }
 
 OnException& OnException::on_when(Expr predicate) {
-  spec_->options.push_back(typed_option("onWhen", predicate.spec(), spec_->where));
+  spec_->options.push_back(option_text("onWhen", predicate.spec(), spec_->where));
   return *this;
 }
 
@@ -262,9 +255,9 @@ OnException& OnException::use_original_message() { return with("useOriginalMessa
 OnException& OnException::with(std::string name, std::string value) {
   if (name == "handled" || name == "continued") {
     spec_->options.push_back(
-        typed_option(std::move(name), constant(std::move(value)).spec(), spec_->where));
+        option_text(std::move(name), constant(std::move(value)).spec(), spec_->where));
   } else {
-    spec_->options.push_back(typed_option(std::move(name), std::move(value), spec_->where));
+    spec_->options.push_back(option_text(std::move(name), std::move(value), spec_->where));
   }
   return *this;
 }
@@ -275,7 +268,7 @@ Route& Route::route_id(std::string name) {
 }
 
 Route& Route::auto_startup(bool value) {
-  spec_->options.push_back(typed_option("autoStartup", value ? "true" : "false", spec_->where));
+  spec_->options.push_back(option_text("autoStartup", value ? "true" : "false", spec_->where));
   return *this;
 }
 
@@ -287,7 +280,7 @@ OnException Route::on_exception(std::string exceptions, Here here) {
 Route& Route::dead_letter_channel(std::string uri, Named options, Here here) {
   spec_->error_handler = spec_with("deadLetterChannel", options, here);
   spec_->error_handler.options.push_back(
-      typed_option("deadLetterUri", std::move(uri), spec_->error_handler.where));
+      option_text("deadLetterUri", std::move(uri), spec_->error_handler.where));
   return *this;
 }
 
@@ -295,7 +288,7 @@ Route& Routes::from(std::string uri, Named parameters, Here here) {
   Written& written = routes_.emplace_back();
   written.spec.where = place(here);
   written.spec.from = make_spec("from", here);
-  written.spec.from.options.push_back(typed_option("uri", std::move(uri), written.spec.where));
+  written.spec.from.options.push_back(option_text("uri", std::move(uri), written.spec.where));
   append(written.spec.from.parameters, parameters, written.spec.where);
   written.route = std::make_unique<Route>(written.spec, Steps(written.spec.steps));
   return *written.route;
@@ -328,7 +321,7 @@ Routes& Routes::default_error_handler(Named options, Here here) {
 Routes& Routes::dead_letter_channel(std::string uri, Named options, Here here) {
   rest_.error_handler = spec_with("deadLetterChannel", options, here);
   rest_.error_handler.options.push_back(
-      typed_option("deadLetterUri", std::move(uri), rest_.error_handler.where));
+      option_text("deadLetterUri", std::move(uri), rest_.error_handler.where));
   return *this;
 }
 

@@ -1,3 +1,4 @@
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "dsl/reference.hpp"
 
@@ -29,9 +30,7 @@ std::string type_cell(const OptionSpec& option) {
     case OptionType::reference: return "bean name";
     case OptionType::enumeration: break;
   }
-  std::string out;
-  for (const std::string& value : option.values) out += (out.empty() ? "" : ", ") + code(value);
-  return out;
+  return separated(option.values, ", ", code);
 }
 
 std::string doc_cell(const OptionSpec& option) {

@@ -4,8 +4,8 @@
 #include "dsl/yaml_node_reader.hpp"
 #include "dsl/yaml_routes.hpp"
 #include "engine/stand_ins.hpp"
-#include "spi/load/bean_type_hint.hpp"
 #include "spi/named_format.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom {
 namespace {

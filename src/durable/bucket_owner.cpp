@@ -2,6 +2,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "base/text.hpp"
 #include "rt/virtual_time.hpp"
 #include "sql/lease_names.hpp"
 
@@ -35,8 +36,7 @@ milliseconds until_renewal(const BucketLease& lease, const Clock& clock) {
 
 // FNV-1a. Its high bits are folded in, because the low ones select the bucket.
 int64_t stable_hash(std::string_view key) {
-  uint64_t hash = 0xcbf29ce484222325;
-  for (const char c : key) hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;
+  const uint64_t hash = fnv1a(key);
   return static_cast<int64_t>((hash ^ (hash >> 32)) & INT64_MAX);
 }
 

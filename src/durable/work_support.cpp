@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "sql/action_log.hpp"
 
@@ -21,9 +22,7 @@ const work::Action* find_action(const work::Info& store, const std::string& name
 
 Result<void> check_order(const work::Info& store, const work::Order& order) {
   if (!find_action(store, order.action)) {
-    std::string known;
-    for (const work::Action& action : store.actions)
-      known += (known.empty() ? "" : ", ") + action.name;
+    const std::string known = separated(store.actions, ", ", &work::Action::name);
     return Error(ErrorKind::data,
                  store.kind + " '" + store.name + "' has no action '" + order.action + "'",
                  "use one of " + known);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.hpp"
+#include "base/utf8.hpp"
 #include "spi/placement.hpp"
 
 namespace drom {
@@ -18,11 +20,7 @@ constexpr int kPositionsSearched = 16;
 std::string shortened(std::string name) {
   std::ranges::replace(name, '\n', ' ');
   if (name.size() <= kNameMax) return name;
-  uint64_t hash = 0xcbf29ce484222325;
-  for (const char c : name) hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;
-  size_t end = kPrefixSize;
-  while (end > 0 && (static_cast<uint8_t>(name[end]) & 0xc0) == 0x80) --end;  // inside a character
-  return name.substr(0, end) + "~" + std::to_string(hash);
+  return std::string(utf8_prefix(name, kPrefixSize)) + "~" + std::to_string(fnv1a(name));
 }
 
 std::string position_of(const ConsumerName& consumer) {

@@ -1,17 +1,14 @@
 // The options that split, multicast and recipientList share.
 #include "eip/fan_out.hpp"
-#include "eip/named_function.hpp"
+#include "eip/named_bean.hpp"
 #include "eip/own_merge.hpp"
 #include "spi/background_work.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
 
 constexpr size_t kParallelDefault = 20;  // the size of Camel's thread pool
-
-OptionSpec switch_option(std::string name, std::string doc) {
-  return option(std::move(name), OptionType::boolean, std::move(doc), "false");
-}
 
 bool check(const Config& config, BuildContext& context) {
   const auto needs = [&](const std::string& option, const std::string& other) {
@@ -63,8 +60,8 @@ void FanOut::add_options(ConfigSpec& spec, Parts parts) {
             std::string("How replies are merged: a registered strategy, or one of Camel's by "
                         "class name.") +
             (branches ? " MergeByName makes one JSON object with a field for each branch." : "")},
-       switch_option("parallelProcessing",
-                     "Runs several " + many + " at once; replies are still merged in order."),
+       flag("parallelProcessing",
+            "Runs several " + many + " at once; replies are still merged in order."),
        {.name = "maxDegreeOfParallelism",
         .type = OptionType::integer,
         .doc = "How many " + many + " of one message run at once. 0 means 20.",
@@ -78,26 +75,26 @@ void FanOut::add_options(ConfigSpec& spec, Parts parts) {
                "rest is cancelled. 0: no limit.",
         .fallback = "0",
         .minimum = 0},
-       switch_option("failOnTimeout",
-                     std::string("The timeout fails the step. In a transaction it always does. If "
-                                 "the option is not written, it does for a one-way message") +
-                         (branches ? " without aggregationStrategy or merge." : ".")),
-       switch_option("stopOnException",
-                     "Ends at the first " + part + " that fails, and cancels the others." +
-                         (branches ? "" : " A part that became a dead letter ends alone.")),
+       flag("failOnTimeout",
+            std::string("The timeout fails the step. In a transaction it always does. If "
+                        "the option is not written, it does for a one-way message") +
+                (branches ? " without aggregationStrategy or merge." : ".")),
+       flag("stopOnException",
+            "Ends at the first " + part + " that fails, and cancels the others." +
+                (branches ? "" : " A part that became a dead letter ends alone.")),
        {.name = "onPrepare",
         .type = OptionType::reference,
         .doc = "A registered C++ function that changes the message of each " + part + " first."},
-       switch_option("shareUnitOfWork",
-                     "When an error handler has dealt with the error of one " + part +
-                         ", the enclosing message ends as well, and useOriginalMessage restores "
-                         "the message from before the step."),
-       switch_option("streaming",
-                     branches ? "Has no effect: replies are always merged in order."
-                              : "Reads a file or an HTTP stream part by part, in constant memory. "
-                                "Only the last part has CamelSplitSize."),
-       switch_option("parallelAggregate", "Has no effect: it tunes Java threads."),
-       switch_option("synchronous", "Has no effect: it tunes Java threads.")});
+       flag("shareUnitOfWork",
+            "When an error handler has dealt with the error of one " + part +
+                ", the enclosing message ends as well, and useOriginalMessage restores "
+                "the message from before the step."),
+       flag("streaming", branches
+                             ? "Has no effect: replies are always merged in order."
+                             : "Reads a file or an HTTP stream part by part, in constant memory. "
+                               "Only the last part has CamelSplitSize."),
+       flag("parallelAggregate", "Has no effect: it tunes Java threads."),
+       flag("synchronous", "Has no effect: it tunes Java threads.")});
   add_merge_clause(spec, branches ? MergeOf::branches : MergeOf::parts);
   spec.foreign.push_back({"executorService", "use parallelProcessing and maxDegreeOfParallelism"});
 }

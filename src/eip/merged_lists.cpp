@@ -1,9 +1,9 @@
 #include "eip/merged_lists.hpp"
 
-#include <algorithm>
 #include <set>
 #include <span>
 
+#include "base/text.hpp"
 #include "config/uri_text.hpp"
 #include "eip/aggregation.hpp"
 #include "spi/step_support.hpp"
@@ -12,10 +12,6 @@ namespace drom {
 namespace {
 
 constexpr size_t kFollowedCallsMax = 32;  // inside each other
-
-bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
-  return std::ranges::find(names, name) != names.end();
-}
 
 // Each function takes and returns whether the body is a merged list.
 // NOLINTBEGIN(misc-no-recursion): as deep as the route file, times kFollowedCallsMax
@@ -65,7 +61,7 @@ class ListWalk {
       block(spec.steps, false);
       return collects(spec);
     }
-    if (is_one_of(name, {"multicast", "recipientList", "loadBalance"})) {
+    if (is_among(name, {"multicast", "recipientList", "loadBalance"})) {
       for (const StepSpec& branch : spec.steps) block({&branch, 1}, list);
       return collects(spec);
     }

@@ -8,17 +8,10 @@
 #include "config/uri_text.hpp"
 #include "engine/catalog/catalog.hpp"
 #include "engine/engine_properties.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
-
-OptionText option_text(std::string name, std::string text, const Location& where) {
-  OptionText out;
-  out.name = std::move(name);
-  out.text = std::move(text);
-  out.where = where;
-  return out;
-}
 
 // A leading property placeholder can hold the whole URL.
 void complete_url(const std::string& scheme, const PropertySource& properties, OptionText& url) {

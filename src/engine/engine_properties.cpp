@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "config/option_value.hpp"
 #include "config/placeholder_functions.hpp"
 #include "config/properties.hpp"
@@ -35,14 +36,13 @@ bool names_a_secret(std::string_view name) {
 }
 
 std::string percent_encoded(std::string_view text, std::string_view signs) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
   std::string out;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte < 0x80 && signs.find(c) == std::string_view::npos)
       out += c;
     else
-      out += {'%', kHex[byte >> 4U], kHex[byte & 15U]};
+      append_percent(out, c);
   }
   return out;
 }

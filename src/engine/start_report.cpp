@@ -8,13 +8,6 @@ namespace {
 constexpr size_t kRoutesMax = 10;
 constexpr size_t kSourceMax = 60;  // bytes; the source of a `sql:` route is its statement
 
-std::string shortened(std::string_view text) {
-  if (text.size() <= kSourceMax) return std::string(text);
-  size_t end = kSourceMax;
-  while (end > 0 && is_utf8_tail(text[end])) --end;
-  return std::string(text.substr(0, end)) + "...";
-}
-
 // "orders (timer:orders), mails (outbox:mails) and 3 more"
 std::string list(const std::vector<RouteAtStart>& routes, bool run) {
   std::string out;
@@ -22,7 +15,10 @@ std::string list(const std::vector<RouteAtStart>& routes, bool run) {
   for (const RouteAtStart& route : routes) {
     if (route.runs != run || ++count > kRoutesMax) continue;
     if (count > 1) out += ", ";
-    out.append(route.id).append(" (").append(shortened(route.source)).append(")");
+    out.append(route.id)
+        .append(" (")
+        .append(abbreviated(route.source, kSourceMax, kSourceMax))
+        .append(")");
   }
   if (count > kRoutesMax) out += " and " + std::to_string(count - kRoutesMax) + " more";
   return out;

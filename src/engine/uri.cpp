@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/text.hpp"
+#include "base/hex.hpp"
 #include "config/uri_text.hpp"
 
 namespace drom {
@@ -23,27 +23,6 @@ size_t query_start(std::string_view text, bool url) {
     if (end > at + 1 && end < text.size() && text[end] == '=') return at;
   }
   return std::string_view::npos;
-}
-
-// As Java's URLDecoder, but a stray '%' stays, and so does the '+' of an expression
-// (${date:now+24h:yyyy}).
-std::string decode(std::string_view text) {
-  std::string out;
-  int depth = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text.substr(i).starts_with("${")) ++depth;
-    if (text[i] == '}' && depth > 0) --depth;
-    if (text[i] == '+' && depth == 0) {
-      out += ' ';
-    } else if (text[i] == '%' && i + 2 < text.size() && hex_digit(text[i + 1]) >= 0 &&
-               hex_digit(text[i + 2]) >= 0) {
-      out += static_cast<char>(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2]));
-      i += 2;
-    } else {
-      out += text[i];
-    }
-  }
-  return out;
 }
 
 // The end of the value that starts at `at`: the next `&` outside RAW(...) / RAW{...} and ${...}.
@@ -91,7 +70,7 @@ Parameter next_parameter(std::string_view text, size_t& at) {
     const size_t from = end + 1;
     end = value_end(text, from, raw);
     const std::string_view value = text.substr(from, end - from);
-    out.value = raw ? std::string(value.substr(4, value.size() - 5)) : decode(value);
+    out.value = raw ? std::string(value.substr(4, value.size() - 5)) : percent_decode(value, true);
   }
   out.written = text.substr(begin, end - begin);
   at = end + 1;
@@ -116,7 +95,7 @@ EndpointUri split_uri(std::string_view text) {
           parameter.name == kOwnQuery ? parameter.value : parameter.written;
       separator = '&';
     } else {
-      out.query.emplace_back(decode(parameter.name), std::move(parameter.value));
+      out.query.emplace_back(percent_decode(parameter.name, true), std::move(parameter.value));
     }
   }
   const size_t colon = out.target.find(':');

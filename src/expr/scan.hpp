@@ -4,6 +4,7 @@
 
 #include <string_view>
 #include <vector>
+#include "base/text.hpp"
 
 namespace drom::expr {
 
@@ -23,7 +24,6 @@ struct Piece {
 };
 
 bool is_space(char c);
-bool is_digit(char c);
 bool is_name_char(char c);
 
 // The size of a function's opening ("${", "$simple{") at `at`, or 0.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/text.hpp"
+#include "base/hex.hpp"
 #include "history/history.hpp"
 #include "history/tables.hpp"
 #include "sql/column.hpp"
@@ -22,13 +22,7 @@ using Texts = std::set<std::string, std::less<>>;
 
 // Empty if `text` is no trace id.
 std::string trace_bytes(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; text.size() == 2 * sizeof(TraceId) && i < text.size(); i += 2) {
-    const int high = hex_digit(text[i]), low = hex_digit(text[i + 1]);
-    if (high < 0 || low < 0) return {};
-    out += static_cast<char>(high * 16 + low);
-  }
-  return out;
+  return text.size() == 2 * sizeof(TraceId) ? from_hex(text).value_or("") : "";
 }
 
 bool has_one_of(const Entry& entry, const Texts& texts) {

@@ -15,15 +15,9 @@ constexpr size_t kHeaderMax = 4096, kHeadersMax = 100, kErrorMax = 2000;
 constexpr size_t kMargin =
     1024;  // masked with the rest, so that a cut does not hide a secret's sign
 
-std::string_view cut(std::string_view text, size_t most) {
-  if (text.size() <= most) return text;
-  for (int i = 0; i < 3 && is_utf8_tail(text[most]); ++i) --most;
-  return text.substr(0, most);
-}
-
 std::string cut_text(const Value& value, size_t most) {
-  if (value.is_text() || value.is_bytes()) return std::string(cut(value.letters(), most));
-  return std::string(cut(value.to_text(), most));
+  if (value.is_text() || value.is_bytes()) return std::string(utf8_prefix(value.letters(), most));
+  return std::string(utf8_prefix(value.to_text(), most));
 }
 
 }  // namespace
@@ -38,12 +32,12 @@ work::StoredMessage shown_copy(const Message& message) {
     out.headers.append(name, is_long ? Value(cut_text(value, kHeaderMax)) : value);
   }
   out = work::masked(std::move(out));
-  out.body.resize(cut(out.body, kBodyMax).size());
+  out.body.resize(utf8_prefix(out.body, kBodyMax).size());
   return out;
 }
 
 std::string shown_error(std::string_view text) {
-  return std::string(cut(mask_secrets(cut(text, kErrorMax + kMargin)), kErrorMax));
+  return std::string(utf8_prefix(mask_secrets(utf8_prefix(text, kErrorMax + kMargin)), kErrorMax));
 }
 
 std::string_view group_key_of(const Exchange& exchange) {

@@ -56,8 +56,7 @@ Result<std::vector<std::string>> signing_keys(std::string_view secrets, SecretFo
   if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
   std::vector<std::string> out;
   while (!secrets.empty()) {
-    const std::string_view one = secrets.substr(0, secrets.find(' '));
-    secrets.remove_prefix(std::min(secrets.size(), one.size() + 1));
+    const std::string_view one = take_field(secrets, ' ');
     if (one.empty()) continue;
     const bool marked = one.starts_with(kKeyPrefix);
     std::optional<std::string> key;

@@ -1,6 +1,7 @@
 #include "machines/group_ledger.hpp"
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 
 namespace drom {
 namespace {
@@ -10,8 +11,7 @@ constexpr uint64_t kStampBits = (uint64_t{1} << 53) - 2;
 
 // FNV-1a from `seed`, with its high bits folded in.
 uint64_t member_digest(int64_t seed, std::string_view bytes) {
-  uint64_t hash = 0xcbf29ce484222325 ^ static_cast<uint64_t>(seed);
-  for (const char c : bytes) hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;
+  const uint64_t hash = fnv1a(bytes, static_cast<uint64_t>(seed));
   return hash ^ (hash >> 32);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/charset.hpp"
 #include "base/stated_charset.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "drom/model/headers.hpp"
 
@@ -12,12 +13,6 @@ namespace drom {
 namespace {
 
 constexpr std::string_view kBlanks = " \t\r\n";
-
-std::string_view trim(std::string_view text) {
-  const size_t begin = std::min(text.find_first_not_of(kBlanks), text.size());
-  text.remove_prefix(begin);
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
 
 struct Parameter {
   size_t begin = 0;  // of its semicolon
@@ -30,7 +25,7 @@ std::optional<Parameter> find_parameter(std::string_view type, std::string_view 
   for (size_t at = type.find(';'); at != std::string_view::npos;) {
     Parameter out{at, at + 1, {}};
     const size_t stop = std::min(type.find_first_of("=;", at + 1), type.size());
-    const bool wanted = iequals(trim(type.substr(at + 1, stop - at - 1)), name);
+    const bool wanted = iequals(trim(type.substr(at + 1, stop - at - 1), kBlanks), name);
     size_t i = stop;
     if (i < type.size() && type[i] == '=') i = type.find_first_not_of(kBlanks, i + 1);
     if (i < type.size() && type[i] == '"') {
@@ -40,7 +35,7 @@ std::optional<Parameter> find_parameter(std::string_view type, std::string_view 
       }
       if (i >= type.size()) out.value.clear();  // unclosed quote: discard the value
     } else if (i < type.size() && type[i] != ';') {
-      out.value = trim(type.substr(i, type.find(';', i) - i));
+      out.value = trim(type.substr(i, type.find(';', i) - i), kBlanks);
     }
     at = i < type.size() ? type.find(';', i) : std::string_view::npos;
     out.end = std::min(at, type.size());
@@ -49,7 +44,9 @@ std::optional<Parameter> find_parameter(std::string_view type, std::string_view 
   return std::nullopt;
 }
 
-std::string_view name_of(std::string_view type) { return trim(type.substr(0, type.find(';'))); }
+std::string_view name_of(std::string_view type) {
+  return trim(type.substr(0, type.find(';')), kBlanks);
+}
 
 bool is_json(std::string_view type) {
   const std::string_view name = name_of(type);

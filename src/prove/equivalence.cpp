@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "prove/faults.hpp"
-#include "prove/request.hpp"
+#include "prove/stage.hpp"
 
 namespace drom::prove {
 namespace {

@@ -1,9 +1,9 @@
-#include "prove/expectations.hpp"
-
+// Runs the test of a scenario as `drom test` does, but with models for all that it does not mock.
 #include <unistd.h>
 
 #include "drom/app.hpp"
 #include "prove/stage.hpp"
+#include "prove/trial.hpp"
 #include "testing/text_tests.hpp"
 
 namespace drom::prove {

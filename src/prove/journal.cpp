@@ -24,12 +24,6 @@ constexpr std::array kEventTexts = {&Event::what, &Event::target, &Event::body, 
                                     &Event::call};
 constexpr std::array kEventFlags = {&Event::flag, &Event::of_duplicate, &Event::lasts};
 
-Value list_of(const std::vector<std::string>& texts) {
-  List out;
-  for (const std::string& text : texts) out.emplace_back(valid_utf8(text));
-  return out;
-}
-
 std::vector<std::string> texts_in(const Value& list) {
   std::vector<std::string> out;
   for (const Value& item : *list.as_list()) out.push_back(item.to_text());
@@ -52,8 +46,9 @@ void read_record(const List& all, auto& out, const auto& texts, const auto& flag
 }  // namespace
 
 Value Place::to_value() const {
-  return record_of({line, parent, static_cast<int>(role), list_of(calls), list_of(risky_options)},
-                   *this, kPlaceTexts, kPlaceFlags);
+  return record_of(
+      {line, parent, static_cast<int>(role), texts_value(calls), texts_value(risky_options)}, *this,
+      kPlaceTexts, kPlaceFlags);
 }
 
 Place Place::of(const Value& value) {
@@ -96,13 +91,19 @@ void Journal::append(const Event& event) const {
   List others{static_cast<int>(event.kind),
               event.place,
               event.number,
-              list_of(event.ids),
+              texts_value(event.ids),
               event.data,
               static_cast<int64_t>(event.at.count()),
               event.detail};
   const std::string line =
       to_json(record_of(std::move(others), event, kEventTexts, kEventFlags)) + "\n";
   if (::write(file_, line.data(), line.size()) != std::ssize(line)) ::_exit(EX_IOERR);
+}
+
+Value texts_value(const std::vector<std::string>& texts) {
+  List out;
+  for (const std::string& text : texts) out.emplace_back(valid_utf8(text));
+  return out;
 }
 
 }  // namespace drom::prove

@@ -110,4 +110,6 @@ class Journal {
   int file_;
 };
 
+Value texts_value(const std::vector<std::string>& texts);  // made valid UTF-8
+
 }  // namespace drom::prove

@@ -1,5 +1,5 @@
-#include "prove/life.hpp"
-
+// One process of a trial: it loads the routes, goes on with the test where the journal stands, waits
+// until all is quiet and records what is stored. The fault of the trial can kill it.
 #include <unistd.h>
 
 #include <thread>
@@ -8,9 +8,9 @@
 #include "drom/rt/manual_clock.hpp"
 #include "dsl/yaml_reader.hpp"
 #include "observe/counters.hpp"
-#include "prove/expectations.hpp"
 #include "prove/midnight.hpp"
 #include "prove/stored.hpp"
+#include "prove/trial.hpp"
 #include "rt/outside.hpp"
 #include "spi/call_id.hpp"
 #include "spi/trace/places.hpp"

@@ -2,7 +2,6 @@
 #include "generated/header_names.hpp"
 #include "model/attachment.hpp"
 #include "prove/faults.hpp"
-#include "prove/request.hpp"
 #include "prove/stage.hpp"
 #include "spi/attachments/exchange_transactions.hpp"
 #include "spi/call_id.hpp"

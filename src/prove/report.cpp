@@ -1,7 +1,6 @@
 #include "prove/report.hpp"
 
-#include "app/words.hpp"
-#include "base/utf8.hpp"
+#include "base/text.hpp"
 #include "config/secrets.hpp"
 #include "drom/base/json.hpp"
 #include "prove/faults.hpp"
@@ -24,12 +23,6 @@ std::string indented(std::string_view text, size_t margin) {
     text.remove_prefix(std::min(text.size(), line.size() + 1));
     out.append(margin, ' ').append(line) += '\n';
   }
-  return out;
-}
-
-Value texts_value(const std::vector<std::string>& texts) {
-  List out;
-  for (const std::string& text : texts) out.emplace_back(valid_utf8(text));
   return out;
 }
 

@@ -1,5 +1,5 @@
-#include "prove/request.hpp"
-
+// All that the receiver of a send can see beside its operation and body. Event loop thread only.
+#include "prove/stage.hpp"
 #include "spi/call_id.hpp"
 
 namespace drom::prove {

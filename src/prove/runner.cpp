@@ -9,8 +9,8 @@
 #include <filesystem>
 
 #include "base/lazy_library.hpp"
-#include "prove/life.hpp"
 #include "prove/scratch_server.hpp"
+#include "prove/trial.hpp"
 
 namespace drom::prove {
 namespace {

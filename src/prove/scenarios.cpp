@@ -1,11 +1,11 @@
-#include "prove/scenarios.hpp"
-
+// Makes scenarios of a test file, or of route files and one message. Blocks.
 #include <algorithm>
 #include <filesystem>
 
-#include "app/words.hpp"
+#include "base/text.hpp"
 #include "prove/judge.hpp"
 #include "prove/route_text.hpp"
+#include "prove/trial.hpp"
 #include "rt/files/text_file.hpp"
 
 namespace drom::prove {

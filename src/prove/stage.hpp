@@ -103,4 +103,11 @@ std::unique_ptr<Endpoint> modelled(std::unique_ptr<Endpoint> real, Described des
 std::unique_ptr<Endpoint> watched(std::unique_ptr<Endpoint> real, std::string statement,
                                   const StepPlace* computed, Stage& stage, BuildContext& context);
 
+inline constexpr const char* kContentType = "content type";
+
+// An object with `parts` and `labels`, each of texts by name, and with `answers` if the route waits for
+// what the target says. A cure can add a label: an id, or a content type. The texts are digests, since some are secrets.
+Value request_of(const Exchange& exchange, Scope& scope, Producer& real, const Described& endpoint,
+                 const std::string& content_type);
+
 }  // namespace drom::prove

@@ -113,4 +113,13 @@ inline constexpr milliseconds kSlowCall{3'000};
 // Of the messages that have none, at a source that keeps the order of a key.
 inline constexpr std::string_view kMadeUpKey = "key-1";
 
+// Records each expectation that fails. For a forked process, which ends here.
+[[noreturn]] void check_expectations(const Trial& trial);
+// Runs the routes. For a forked process, which ends here.
+[[noreturn]] void live(const Trial& trial);
+// One for each test whose name contains `filter`. Mistakes go to `problems`.
+std::vector<Scenario> scenarios_of_tests(const std::string& file, const std::string& filter,
+                                         Diagnostics& problems);
+Scenario scenario_of_routes(const std::vector<std::string>& files, Diagnostics& problems);
+
 }  // namespace drom::prove

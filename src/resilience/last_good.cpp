@@ -1,25 +1,13 @@
 #include "resilience/last_good.hpp"
+#include "base/value_wire.hpp"
 
 namespace drom {
-namespace {
-
-size_t bytes_of(const Value& value) {
-  size_t out = sizeof(Value) + value.raw().size();
-  if (const List* const list = value.as_list())
-    for (const Value& item : *list) out += bytes_of(item);
-  if (const Object* const object = value.as_object())
-    for (const auto& [name, item] : *object)
-      out += sizeof(std::string) + name.size() + bytes_of(item);
-  return out;
-}
-
-}  // namespace
 
 void LastGood::keep(const std::string& key, const Headers& before, const Message& reply,
                     SteadyTime now) {
   if (reply.headers.find(kAgeHeader)) return;  // the target's own old reply must not become young
   forget(key);
-  Reply kept{key, reply.body, {}, now, sizeof(Reply) + key.size() + bytes_of(reply.body)};
+  Reply kept{key, reply.body, {}, now, sizeof(Reply) + key.size() + footprint(reply.body)};
   for (const Headers::Entry& entry : reply.headers) {
     const Value* const earlier = before.find(entry.first);
     const bool unchanged = earlier && *earlier == entry.second;
@@ -27,7 +15,7 @@ void LastGood::keep(const std::string& key, const Headers& before, const Message
       continue;
     if (entry.origin == HeaderOrigin::request || entry.origin == HeaderOrigin::parameter) continue;
     kept.headers.append(entry.first, entry.second, entry.origin);
-    kept.bytes += sizeof(std::string) + entry.first.size() + bytes_of(entry.second);
+    kept.bytes += sizeof(std::string) + entry.first.size() + footprint(entry.second);
   }
   if (kept.bytes > bytes_max_) return;
   bytes_ += kept.bytes;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "rest/openapi_types.hpp"
 
@@ -54,9 +55,7 @@ Object content(const std::string& list, const Value& schema, const Pairs& exampl
   Object out;
   std::string_view rest = list.empty() ? std::string_view("application/json") : list;
   while (!rest.empty()) {
-    const size_t comma = std::min(rest.find(','), rest.size());
-    std::string_view type = rest.substr(0, comma);
-    rest.remove_prefix(std::min(comma + 1, rest.size()));
+    std::string_view type = take_field(rest, ',');
     while (type.starts_with(' ')) type.remove_prefix(1);
     while (type.ends_with(' ')) type.remove_suffix(1);
     if (type.empty()) continue;

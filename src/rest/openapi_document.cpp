@@ -1,10 +1,10 @@
 #include "rest/openapi_document.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 
 #include "base/charset.hpp"
+#include "base/hex.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "config/yaml_tree.hpp"
@@ -69,18 +69,7 @@ Value tree(const YamlNode& node, std::string_view name) {
 
 // Unescapes a JSON pointer in a URI: %7B, then ~1 and ~0 (RFC 6901).
 std::string unescape(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    unsigned code = 0;
-    const char* const digits = text.data() + i + 1;
-    if (text[i] == '%' && i + 2 < text.size() &&
-        std::from_chars(digits, digits + 2, code, 16).ptr == digits + 2) {
-      out += static_cast<char>(code);
-      i += 2;
-    } else {
-      out += text[i];
-    }
-  }
+  std::string out = percent_decode(text);
   for (const auto& [escape, letter] : {std::pair{"~1", "/"}, std::pair{"~0", "~"}})
     for (size_t at = out.find(escape); at != std::string::npos; at = out.find(escape, at + 1))
       out.replace(at, 2, letter);

@@ -8,6 +8,7 @@
 #include <csignal>
 #include <thread>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "rt/environment.hpp"
 #include "rt/failpoint.hpp"
@@ -48,13 +49,6 @@ constexpr std::string_view kNames[] = {
 Error wrong(std::string_view rule) {
   return Error(ErrorKind::config, "'" + std::string(rule) + "' is no failpoint rule",
                "write name=kill, hang, fail or delay:MS, then :1/N or :#N");
-}
-
-std::string_view cut(std::string_view& text, char at) {
-  const size_t end = std::min(text.find(at), text.size());
-  const std::string_view out = text.substr(0, end);
-  text.remove_prefix(std::min(end + 1, text.size()));
-  return out;
 }
 
 struct Installed {
@@ -117,21 +111,22 @@ Result<FailpointPlan> FailpointPlan::parse(std::string_view text, uint64_t seed)
   FailpointPlan out;
   out.dice_ = seed;
   while (!text.empty()) {
-    const std::string_view whole = cut(text, ';');
+    const std::string_view whole = take_field(text, ';');
     if (whole.empty()) continue;
     std::string_view rest = whole;
-    const std::string name(cut(rest, '='));
+    const std::string name(take_field(rest, '='));
     if (std::find(std::begin(kNames), std::end(kNames), name) == std::end(kNames))
       return Error(ErrorKind::config, "there is no failpoint '" + name + "'");
     Rule rule;
-    const std::string_view action = cut(rest, ':');
+    const std::string_view action = take_field(rest, ':');
     if (action == "kill") rule.action = Action::kill;
     if (action == "hang") rule.action = Action::hang;
     if (action == "fail") rule.action = Action::fail;
     if (action == "delay") rule.action = Action::delay;
     if (rule.action == Action::none) return wrong(whole);
     uint64_t delay = 0;
-    if (rule.action == Action::delay && !to_number(cut(rest, ':'), delay)) return wrong(whole);
+    if (rule.action == Action::delay && !to_number(take_field(rest, ':'), delay))
+      return wrong(whole);
     rule.delay = milliseconds(delay);
     if (rest.starts_with("1/")) {
       if (!to_number(rest.substr(2), rule.one_in) || rule.one_in == 0) return wrong(whole);

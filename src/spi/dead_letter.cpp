@@ -5,6 +5,7 @@
 #include "base/answer.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
+#include "drom/spi/registry.hpp"
 
 namespace drom {
 namespace {
@@ -14,14 +15,7 @@ constexpr size_t kNameBytesMax = 400;  // a Kafka topic has up to 249
 
 std::string note_value(std::string_view text, size_t bytes_max = kNameBytesMax) {
   // Mask before the cut, which can remove the sign by which a secret is known.
-  std::string out = mask_secrets(text);
-  if (out.size() > bytes_max) {
-    constexpr std::string_view kMore = "...";
-    size_t end = bytes_max - kMore.size();
-    while (end > 0 && is_utf8_tail(out[end])) --end;
-    out.resize(end);
-    out += kMore;
-  }
+  std::string out = abbreviated(mask_secrets(text), bytes_max, bytes_max - 3);
   std::ranges::replace_if(
       out, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7F'; }, ' ');
   for (size_t at = 0; (at = find_invalid_utf8(out)) != std::string::npos;) out[at] = '?';
@@ -48,6 +42,16 @@ void DeadLetterNote::write(Headers& headers) const {
 
 void DeadLetterNote::erase(Headers& headers) const {
   for (const auto& field : fields_) headers.erase(field.first);
+}
+
+std::string id_at_source(const Message& message, const ComponentInfo& source) {
+  std::string id;
+  for (const std::string& name : source.message_id_headers) {
+    const Value* const part = message.headers.find(name);
+    if (!part) return {};
+    id += (id.empty() ? "" : "/") + part->to_text();
+  }
+  return id;
 }
 
 }  // namespace drom

@@ -32,4 +32,8 @@ class DeadLetterNote {
   Fields fields_;
 };
 
+struct ComponentInfo;
+// The values of the headers by which a source names its messages; empty if one is missing.
+std::string id_at_source(const Message& message, const ComponentInfo& source);
+
 }  // namespace drom

@@ -2,7 +2,6 @@
 
 #include "drom/config/language.hpp"
 #include "drom/spi/thread_safe.hpp"
-#include "spi/load/replaced_component.hpp"
 
 namespace drom {
 namespace {
@@ -24,9 +23,8 @@ std::vector<std::string> keys(const Map& map) {
 
 void Registry::add(ComponentInfo info) {
   note_added(PartKind::component, info.scheme);
-  if (const ComponentInfo* const earlier = component(info.scheme);
-      earlier && earlier->make != info.make)
-    bind(info.scheme, std::make_shared<ReplacedComponent>());
+  if (const ComponentInfo* const earlier = component(info.scheme))
+    info.replaces = earlier->replaces || earlier->make != info.make;
   for (const std::string& alias : info.aliases) aliases_[alias] = info.scheme;
   components_[info.scheme] = std::move(info);
 }

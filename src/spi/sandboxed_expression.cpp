@@ -11,7 +11,6 @@
 #include "rt/sandbox_parent.hpp"
 #include "spi/attachments/postponed.hpp"
 #include "spi/attachments/postponed_call.hpp"
-#include "spi/load/scripts_loaded.hpp"
 
 namespace drom {
 namespace {

@@ -84,4 +84,10 @@ LanguageInfo sandboxed_language(const std::string& name, ConfigSpec (*spec)(),
   return {.name = name, .spec = spec, .compile = compile};
 }
 
+// How many scripts that can need a child process this thread has compiled.
+inline size_t& scripts_loaded() {
+  thread_local size_t count = 0;
+  return count;
+}
+
 }  // namespace drom

@@ -25,6 +25,23 @@ OptionSpec bounded(OptionSpec spec, int64_t minimum, int64_t maximum) {
   return spec;
 }
 
+OptionSpec flag(std::string name, std::string doc, std::string fallback) {
+  return option(std::move(name), OptionType::boolean, std::move(doc), std::move(fallback));
+}
+
+OptionSpec secret(std::string name, std::string doc, std::string example) {
+  return {.name = std::move(name),
+          .doc = std::move(doc),
+          .example = std::move(example),
+          .secret = true};
+}
+
+OptionSpec number_option(std::string name, std::string doc, std::string fallback, int64_t minimum,
+                         int64_t maximum, OptionType type) {
+  return bounded(option(std::move(name), type, std::move(doc), std::move(fallback)), minimum,
+                 maximum);
+}
+
 OptionSpec required_option(std::string name, OptionType type, std::string doc) {
   OptionSpec out = option(std::move(name), type, std::move(doc));
   out.required = true;

@@ -13,12 +13,24 @@ namespace drom {
 
 OptionSpec option(std::string name, OptionType type, std::string doc, std::string fallback = {},
                   std::string example = {});
+OptionSpec flag(std::string name, std::string doc, std::string fallback = "false");
+OptionSpec secret(std::string name, std::string doc, std::string example = {});
 OptionSpec required_option(std::string name, OptionType type, std::string doc);
 OptionSpec enum_option(std::string name, std::vector<std::string> values, std::string doc,
                        std::string fallback = {});
 
+OptionSpec number_option(std::string name, std::string doc, std::string fallback, int64_t minimum,
+                         int64_t maximum, OptionType type = OptionType::integer);
 // Sets inclusive bounds for a number, size or duration (ms).
 OptionSpec bounded(OptionSpec spec, int64_t minimum, int64_t maximum);
+
+inline OptionText option_text(std::string name, std::string text, const Location& where) {
+  OptionText out;
+  out.name = std::move(name);
+  out.text = std::move(text);
+  out.where = where;
+  return out;
+}
 
 // The validated options of a clause (when, doCatch, json ...). `id`, `description`, `note` and
 // `disabled` are allowed on every node and are left out here.
@@ -53,5 +65,15 @@ Result<T*> named_or_only(const Registry& registry, std::string_view reference,
 
 // Compiles a text that may hold ${...}; reports a syntax error at `where` and returns null.
 ExpressionPtr compile_template(std::string_view text, const Location& where, BuildContext& context);
+
+// The nearest type, else all of them: there are more than did_you_mean() lists.
+inline std::string bean_type_hint(std::string_view wrong, const Registry& registry) {
+  const std::vector<std::string> types = registry.own_bean_types();
+  std::string hint = did_you_mean(wrong, types);
+  if (hint.empty()) hint = did_you_mean("drom." + std::string(wrong), types);
+  if (!hint.empty()) return hint;
+  for (const std::string& type : types) hint += (hint.empty() ? "known: " : ", ") + type;
+  return hint;
+}
 
 }  // namespace drom

@@ -1,9 +1,9 @@
 #include "spi/storable.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <span>
 
+#include "base/hex.hpp"
 #include "config/secrets.hpp"
 #include "model/header_nature.hpp"
 
@@ -47,26 +47,13 @@ bool is_flag(const Value& value) {
   return value.as_bool() || value.raw() == "true" || value.raw() == "false";
 }
 
-std::string unescaped(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    uint8_t byte = 0;
-    const char* const digits = text.data() + i + 1;
-    const bool escape = text[i] == '%' && i + 2 < text.size() &&
-                        std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    out += escape ? static_cast<char>(byte) : text[i];
-    if (escape) i += 2;
-  }
-  return out;
-}
-
 // A path parameter names the resource, and the path is stored in any case.
 bool is_path_segment(const Headers::Entry& entry, const Headers& headers) {
   if (entry.origin != HeaderOrigin::parameter || entry.second.raw().empty()) return false;
   const std::string segment = "/" + std::string(entry.second.raw()) + "/";
   return std::ranges::any_of(headers, [&](const Headers::Entry& one) {
     return one.first.ends_with("HttpPath") && is_engine_header(one.first) &&
-           (unescaped(one.second.raw()) + "/").find(segment) != std::string::npos;
+           (percent_decode(one.second.raw()) + "/").find(segment) != std::string::npos;
   });
 }
 
@@ -77,7 +64,7 @@ std::string without_credentials(std::string_view query) {
     const std::string_view pair = query.substr(begin, end - begin);
     begin = end + 1;
     const size_t equals = std::min(pair.find('='), pair.size());
-    const Headers::Entry parameter(unescaped(pair.substr(0, equals)),
+    const Headers::Entry parameter(percent_decode(pair.substr(0, equals)),
                                    Value(pair.substr(std::min(equals + 1, pair.size()))),
                                    HeaderOrigin::parameter);
     if (!is_credential(parameter)) out.append(out.empty() ? "" : "&").append(pair);

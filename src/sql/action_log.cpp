@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
@@ -23,9 +24,7 @@ constexpr const char* kActionsInsert =
 std::string indexed_name(const std::string& name) {
   if (name.size() <= kActionNameMax && !name.ends_with(' ') && storable_error(name) == name)
     return name;
-  uint64_t hash = 14695981039346656037ULL;  // FNV-1a
-  for (const char c : name) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211ULL;
-  return storable_error(name.substr(0, kActionNameMax - 21)) + "#" + std::to_string(hash);
+  return storable_error(name.substr(0, kActionNameMax - 21)) + "#" + std::to_string(fnv1a(name));
 }
 
 Command insert_actions(Dialect dialect, const work::Info& store, const work::Order& order,

@@ -12,10 +12,7 @@ std::string storable_error(std::string text) {
   std::erase(text, '\0');
   for (size_t at = find_invalid_utf8(text); at != std::string::npos; at = find_invalid_utf8(text))
     text[at] = '?';
-  if (text.size() <= kMax) return text;
-  size_t end = kMax;
-  while (end > 0 && is_utf8_tail(text[end])) --end;
-  text.resize(end);
+  text.resize(utf8_prefix(text, kMax).size());
   return text;
 }
 

@@ -22,7 +22,8 @@ std::vector<bool> places_without_spans(const std::deque<StepPlace>& places) {
     const bool decided = place.traits.role == StepRole::saga_decision;
     if (decided) out[place.index] = true;
     if (!decided && !(place.apart && place.traits.role == StepRole::saga_step)) continue;
-    for (const StepPlace* up = place.parent; up && up->traits.role != StepRole::saga; up = up->parent)
+    for (const StepPlace* up = place.parent; up && up->traits.role != StepRole::saga;
+         up = up->parent)
       out[up->index] = true;
   }
   return out;

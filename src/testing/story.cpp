@@ -17,8 +17,7 @@ constexpr size_t kShownValueBytesMax = 240, kShownTextBytesMax = 1000;
 
 // A line break would let the rest pass for another line of the report.
 std::string one_line(std::string_view text, size_t bytes_max) {
-  size_t end = std::min(text.size(), bytes_max);
-  while (end > 0 && end < text.size() && is_utf8_tail(text[end])) --end;
+  const size_t end = utf8_prefix(text, bytes_max).size();
   std::string out;
   for (const char c : valid_utf8(text.substr(0, end))) {
     if (c == '\n')

@@ -83,6 +83,8 @@ struct ComponentInfo {
   bool local = false;
   bool queues = false;            // a route at the same URI takes the message later
   bool sends_list_items = false;  // each item of a list is a message of its own
+  bool replaces =
+      false;  // set by add(): the scheme had another component, whose alias does not hold
   // True if a computed URI with these options sends the body only when it delivers a stored message.
   bool (*leaves_body)(const std::vector<std::string>& options) = nullptr;
 

@@ -4,6 +4,7 @@
 #include "app/cli/common.hpp"
 #include "drom/sql/database.hpp"
 #include "sql/dialect/syntax.hpp"
+#include "testing/result_of.hpp"
 
 namespace drom::cli {
 
@@ -24,9 +25,9 @@ class DatabaseSession {
   void fail_when_locked() { fails_when_locked_ = true; }
   template <class T>
   Result<T> run(async<Result<T>> work) {
-    Result<T> out = Error(ErrorKind::bug, "the command did not end");
-    app_.engine().run_now(watched(store(std::move(work), out)));
-    return out;
+    std::optional<Result<T>> out;
+    app_.engine().run_now(watched(text_test::store_result(std::move(work), out)));
+    return std::move(out).value_or(Error(ErrorKind::bug, "the command did not end"));
   }
   Engine& engine() { return app_.engine(); }
   sql::Database& database() { return *app_.registry().find<sql::Database>("db"); }
@@ -34,11 +35,6 @@ class DatabaseSession {
   WallTime now() { return clock().wall(); }
 
  private:
-  template <class T>
-  static async<> store(async<Result<T>> work, Result<T>& out) {
-    Result<T> value = co_await std::move(work);
-    out = std::move(value);
-  }
   async<> watched(async<> work);
 
   App app_;

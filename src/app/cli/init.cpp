@@ -4,7 +4,7 @@
 
 #include "app/cli/common.hpp"
 #include "app/cli/project_templates.hpp"
-#include "app/words.hpp"
+#include "base/text.hpp"
 #include "dsl/schema.hpp"
 
 namespace drom::cli {

@@ -43,12 +43,10 @@ class OutboxVerb : public operate::Verb {
     for (const char* const example : examples) footer += "\n  drom outbox " + name + " " + example;
     app->footer(footer);
     own->scope = operate::Scope::outbox;
-    which_->add_option("--name", own->place.name, "The name in outbox:NAME (table outbox_NAME)");
-    which_->add_option("--table", own->place.table, "The table, when the route sets `table`");
-    auto* const uri = which_->add_option("--uri", own->place.uri,
-                                         "The URI of the route, when it sets `format` and columns");
-    for (const char* const flag : {"--name", "--table", "--uri"})
-      which_->get_option(flag)->check(is_filled);
+    value("--name", own->place.name, "NAME", "The name in outbox:NAME (table outbox_NAME)", which_);
+    value("--table", own->place.table, "TABLE", "The table, when the route sets `table`", which_);
+    auto* const uri = value("--uri", own->place.uri, "URI",
+                            "The URI of the route, when it sets `format` and columns", which_);
     which_->require_option(0, 1);
     app->add_option("--subscriber", own->place.subscriber,
                     "The events of this subscriber; not with --uri")
@@ -89,8 +87,6 @@ class OutboxVerb : public operate::Verb {
   std::shared_ptr<OutboxOptions> own = std::static_pointer_cast<OutboxOptions>(options);
 
  private:
-  static std::string is_filled(const std::string& text) { return text.empty() ? "is empty" : ""; }
-
   int& exit_code_;
   CLI::App* which_ = app->add_option_group("which", "Which outbox");
 };
@@ -124,7 +120,7 @@ void add_looking(CLI::App& parent, int& code) {
       ->capture_default_str();
   checks
       .filter("--max-transaction", checks.own->max_transaction, "DURATION",
-             "How long a transaction may be open (PostgreSQL)")
+              "How long a transaction may be open (PostgreSQL)")
       ->capture_default_str();
   checks.works(verify);
 }
@@ -149,7 +145,7 @@ void add_changing(CLI::App& parent, int& code) {
   old.app->remove_option(old.app->get_option("--json"));
   old.filter("--state", old.own->state, "sent|dead", "sent (default) or dead");
   old.filter("--older-than", old.own->older_than, "DURATION",
-            "Sent (or, if dead, written) longer ago than this");
+             "Sent (or, if dead, written) longer ago than this");
   old.app->add_option("--reason", old.own->reason, "Is recorded for dead rows");
   old.yes();
   old.own->adjective = "dead ";

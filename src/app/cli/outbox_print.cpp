@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdio>
 
+#include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "observe/spd_log.hpp"
 
@@ -14,17 +15,8 @@ constexpr size_t kErrorMax = 240;
 
 using Row = std::vector<std::string>;
 
-// Cut at a character, not inside of one.
-std::string cut(std::string text, size_t width_max) {
-  if (text.size() <= width_max) return text;
-  size_t end = width_max - 3;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
-  return text.substr(0, end) + "...";
-}
-
-size_t width_of(const std::string& text) {
-  return static_cast<size_t>(std::ranges::count_if(
-      text, [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }));
+std::string cut(std::string_view text, size_t width_max) {
+  return abbreviated(text, width_max, width_max - 3);
 }
 
 }  // namespace
@@ -39,13 +31,14 @@ void print_table(const std::vector<Row>& rows) {
   std::vector<size_t> widths;
   for (const Row& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], width_of(row[i]));
+    for (size_t i = 0; i < row.size(); ++i)
+      widths[i] = std::max(widths[i], count_characters(row[i]));
   }
   for (const Row& row : rows) {
     std::string line;
     for (size_t i = 0; i < row.size(); ++i) {
       line += row[i];
-      if (i + 1 < row.size()) line.append(widths[i] - width_of(row[i]) + 2, ' ');
+      if (i + 1 < row.size()) line.append(widths[i] - count_characters(row[i]) + 2, ' ');
     }
     while (line.ends_with(' ')) line.pop_back();
     std::printf("%s\n", line.c_str());

@@ -5,12 +5,12 @@
 #include <fstream>
 
 #include "app/cli/common.hpp"
-#include "app/words.hpp"
 #include "app/yaml_kind.hpp"
+#include "base/text.hpp"
 #include "config/secrets.hpp"
 #include "prove/report.hpp"
-#include "prove/scenarios.hpp"
 #include "prove/scratch_server.hpp"
+#include "prove/trial.hpp"
 #include "rt/crew.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/operate/shown_message.hpp"

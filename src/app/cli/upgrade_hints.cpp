@@ -13,23 +13,38 @@ struct ReleaseChange {
 };
 
 constexpr ReleaseChange kReleaseChanges[] = {
-    {"0.2.0", "<toD>", "?${|&${", "", "", "a computed query holds no options if the step has written ones; move them under `parameters`"},
-    {"0.2.0", "uri=nats:|replyTimeout=|requestTimeout=", "<to>|<toD>", "InOnly|jetstream", "<transacted>|<sagaStep>", "a request is sent before the commit; `pattern: InOnly` makes it wait"},
-    {"0.2.0", "sentPolicy=archive", "", "", "", "add a new column to the archive first, or the relay waits"},
-    {"0.2.0", "<sagaWait>", "", "", "<multicast>|<split>", "its variable keeps the signal after the parallel steps"},
-    {"0.2.0", "<setProperty>", "name=SagaInput|name=SagaResults", "", "", "this property hides the saga's own"},
+    {"0.2.0", "<toD>", "?${|&${", "", "",
+     "a computed query holds no options if the step has written ones; move them under `parameters`"},
+    {"0.2.0", "uri=nats:|replyTimeout=|requestTimeout=", "<to>|<toD>", "InOnly|jetstream",
+     "<transacted>|<sagaStep>",
+     "a request is sent before the commit; `pattern: InOnly` makes it wait"},
+    {"0.2.0", "sentPolicy=archive", "", "", "",
+     "add a new column to the archive first, or the relay waits"},
+    {"0.2.0", "<sagaWait>", "", "", "<multicast>|<split>",
+     "its variable keeps the signal after the parallel steps"},
+    {"0.2.0", "<setProperty>", "name=SagaInput|name=SagaResults", "", "",
+     "this property hides the saga's own"},
     {"0.2.0", "httpMethod=DELETE", "", "", "", "a 404 or 410 for a stored message counts as done"},
-    {"0.2.0", "name=Nats-Msg-Id|name=JMSMessageID", "", "", "", "this header names the message, so it must be unique"},
-    {"0.1.0", "maximumDeliveries=|moveFailed=", "", "", "", "an outage uses no attempts: messages wait instead"},
-    {"0.1.0", "<idempotentConsumer>", "", "name=", "", "without a route id it gets a new name; write its old one for a rolling update"},
+    {"0.2.0", "name=Nats-Msg-Id|name=JMSMessageID", "", "", "",
+     "this header names the message, so it must be unique"},
+    {"0.1.0", "maximumDeliveries=|moveFailed=", "", "", "",
+     "an outage uses no attempts: messages wait instead"},
+    {"0.1.0", "<idempotentConsumer>", "", "name=", "",
+     "without a route id it gets a new name; write its old one for a rolling update"},
     {"0.1.0", "sequenceColumn=", "", "", "", "this column must be unique"},
-    {"0.1.0", "uri=webhook:", "", "", "", "it sends the headers that steps set; remove those that must stay inside"},
-    {"0.1.0", "<split>|<multicast>|<recipientList>", "&timeout=", "failOnTimeout=", "", "a one-way message fails at the timeout, unless failOnTimeout is false"},
-    {"0.1.0", "<rollback>", "", "", "<split>|<multicast>", "it fails the whole message; `stop` ends only the part"},
-    {"0.1.0", "<filter>|<when>", "=jsonpath:", "", "", "an absent field is false, unless suppressExceptions is false"},
+    {"0.1.0", "uri=webhook:", "", "", "",
+     "it sends the headers that steps set; remove those that must stay inside"},
+    {"0.1.0", "<split>|<multicast>|<recipientList>", "&timeout=", "failOnTimeout=", "",
+     "a one-way message fails at the timeout, unless failOnTimeout is false"},
+    {"0.1.0", "<rollback>", "", "", "<split>|<multicast>",
+     "it fails the whole message; `stop` ends only the part"},
+    {"0.1.0", "<filter>|<when>", "=jsonpath:", "", "",
+     "an absent field is false, unless suppressExceptions is false"},
     {"0.1.0", "timerKey=", "", "", "", "it also replaces or cancels a timer that is being retried"},
-    {"0.1.0", "<throttle>", "", "", "<transacted>", "it keeps its permit until the block ends; put it before the block"},
-    {"0.1.0", "<claimCheck>", "operation=Push|operation=Set", "store=", "", "the claim counts towards the size of a stored message; give it a `store`"},
+    {"0.1.0", "<throttle>", "", "", "<transacted>",
+     "it keeps its permit until the block ends; put it before the block"},
+    {"0.1.0", "<claimCheck>", "operation=Push|operation=Set", "store=", "",
+     "the claim counts towards the size of a stored message; give it a `store`"},
 };
 
 // "<to>&uri=sql:...&pattern=InOnly"
@@ -37,7 +52,8 @@ std::string written(const StepSpec& step) {
   std::string out = "<" + step.name + ">";
   for (const auto* const options : {&step.options, &step.parameters})
     for (const OptionText& one : *options)
-      out += "&" + one.name + "=" + (one.is_expression ? one.expression.language + ":" + one.expression.text : one.text);
+      out += "&" + one.name + "=" +
+             (one.is_expression ? one.expression.language + ":" + one.expression.text : one.text);
   return out;
 }
 
@@ -47,7 +63,8 @@ bool has_any(std::string_view text, std::string_view pattern) {
          (bar != std::string_view::npos && has_any(text, pattern.substr(bar + 1)));
 }
 
-void add_hints(const StepSpec& step, std::string_view release, const std::string& outer, std::vector<std::string>& out) {
+void add_hints(const StepSpec& step, std::string_view release, const std::string& outer,
+               std::vector<std::string>& out) {
   const std::string text = written(step);
   for (const ReleaseChange& one : kReleaseChanges)
     if (release <= one.until && has_any(text, one.has) && has_any(text, one.and_has) &&

@@ -3,10 +3,10 @@
 #include <filesystem>
 
 #include "app/cli/common.hpp"
-#include "app/summary.hpp"
-#include "engine/catalog/catalog_names.hpp"
 #include "app/cli/upgrade_hints.hpp"
+#include "app/summary.hpp"
 #include "dsl/yaml_reader.hpp"
+#include "engine/catalog/catalog_names.hpp"
 #include "rt/files/text_file.hpp"
 
 namespace drom::cli {
@@ -80,7 +80,8 @@ int validate(const ValidateOptions& options) {
   if (loaded)
     for (const RoutePlacement& route : app->engine().placement())
       std::printf("%s\n", route.text().c_str());
-  if (loaded && !options.upgrade_from.empty()) print_upgrade_hints(inputs, *app, options.upgrade_from);
+  if (loaded && !options.upgrade_from.empty())
+    print_upgrade_hints(inputs, *app, options.upgrade_from);
   const bool folder = std::ranges::any_of(options.files.files, [](const std::string& name) {
     std::error_code ignored;
     return std::filesystem::is_directory(name, ignored);
@@ -102,7 +103,8 @@ void add_validate(CLI::App& app, int& exit_code) {
   add_file_options(*verb, options->files, false);
   verb->add_flag("--each", options->each,
                  "Checks each file as a program of its own, and prints only the summary");
-  verb->add_option("--upgrade-from", options->upgrade_from, "Also prints the steps that can get another result than in this release")
+  verb->add_option("--upgrade-from", options->upgrade_from,
+                   "Also prints the steps that can get another result than in this release")
       ->check(CLI::IsMember({"0.1.0", "0.2.0"}))
       ->excludes("--each");
   add_threads_option(*verb, options->threads,

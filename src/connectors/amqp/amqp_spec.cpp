@@ -10,12 +10,6 @@ using Names = std::initializer_list<const char*>;
 
 constexpr int64_t kDayMs = 86'400'000;
 
-OptionSpec secret(std::string name, std::string doc, std::string example = {}) {
-  OptionSpec out = option(std::move(name), text, std::move(doc), "", std::move(example));
-  out.secret = true;
-  return out;
-}
-
 void add(ConfigSpec& spec, std::initializer_list<OptionSpec> options) {
   spec.options.insert(spec.options.end(), options);
 }

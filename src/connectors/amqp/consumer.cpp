@@ -13,7 +13,6 @@ namespace {
 
 using amqp::State;
 
-constexpr size_t kPollMax = 64;
 constexpr int64_t kDeliveriesMax = 10;
 constexpr int kDelayGrowthMax = 32;
 // Credit counts messages, so it is scaled by their recent size.
@@ -433,19 +432,13 @@ class LinkSubscription final : public broker::Subscription {
 }  // namespace
 
 std::unique_ptr<Consumer> make_consumer(const EndpointOptions& options, BuildContext& context) {
-  const size_t prefetch = options.broker.prefetch;
   broker::SourceParts parts;
   parts.system = "amqp";
   parts.uri = options.uri;
   parts.features.own_flow = true;
   parts.state->rules = retry_rules(options);
   parts.state->interrupt_time = options.broker.send_timeout;  // of a last reply or commit
-  parts.traits = {.in_flight_max = options.source.concurrent,
-                  .keyed = true,
-                  .poll_max = std::min(kPollMax, prefetch),
-                  .window = prefetch,
-                  .unsettled_max = prefetch,
-                  .overtakes = true};
+  parts.options = {.concurrent = options.source.concurrent, .prefetch = options.broker.prefetch};
   const auto reader = std::make_shared<Reader>(Reader{
       options, context.shard(), Client::of(options, amqp::Role::receiver, context), parts.state});
   parts.subscribe = [reader] { return std::make_unique<LinkSubscription>(reader); };

@@ -12,7 +12,7 @@
 #include "connectors/aws2_s3/metadata.hpp"
 #include "machines/backoff.hpp"
 #include "rt/run_all.hpp"
-#include "spi/redelivering.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::s3 {

@@ -8,10 +8,7 @@ namespace {
 constexpr int64_t kGigabyte = int64_t{1} << 30U;
 
 OptionSpec flag(const char* name, bool fallback, const char* doc) {
-  return {.name = name,
-          .type = OptionType::boolean,
-          .doc = doc,
-          .fallback = fallback ? "true" : "false"};
+  return drom::flag(name, doc, fallback ? "true" : "false");
 }
 
 void append(ConfigSpec& spec, const std::vector<OptionSpec>& options) {

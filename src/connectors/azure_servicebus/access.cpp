@@ -2,6 +2,7 @@
 #include <openssl/hmac.h>
 
 #include "base/base64.hpp"
+#include "base/hex.hpp"
 #include "config/option_value.hpp"
 #include "connectors/azure_servicebus/options.hpp"
 #include "net/http/wire/url.hpp"
@@ -16,18 +17,7 @@ Error wrong_access(const std::string& what,
   return {ErrorKind::config, "the connection string " + what, std::move(hint)};
 }
 
-std::string escaped(std::string_view text) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (std::isalnum(byte) != 0 || c == '-' || c == '.' || c == '_')
-      out += c;
-    else
-      out += {'%', kHex[byte / 16], kHex[byte % 16]};
-  }
-  return out;
-}
+std::string escaped(std::string_view text) { return percent_encode(text, "-._"); }
 
 Result<http::Target> target_of(std::string_view endpoint, bool emulator) {
   if (const size_t at = endpoint.find("://"); at != std::string_view::npos)

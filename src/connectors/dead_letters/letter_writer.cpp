@@ -29,18 +29,6 @@ Error cause_of(const Exchange& exchange, const Scope& scope) {
   return out;
 }
 
-// Empty unless the source names its messages.
-std::string source_id(const Message& message, const RouteGraph::Route* route) {
-  std::string out;
-  if (!route || !route->component) return out;
-  for (const std::string& name : route->component->message_id_headers) {
-    const Value* const part = message.headers.find(name);
-    if (!part) return {};
-    out += (out.empty() ? "" : "/") + part->to_text();
-  }
-  return out;
-}
-
 Object facts_of(const DeadLetterNote& note) {
   constexpr std::array kNames = {"first error", "kind",   "given up by",
                                  "step",        "source", "source id"};
@@ -120,7 +108,9 @@ class LetterWriter final : public Producer {
       return Error(ErrorKind::data, "the body of the dead letter is a stream that was not kept",
                    "send the whole body, without streaming");
     const RouteGraph::Route* const route = route_of(exchange, arrival);
-    const std::string at_source = source_id(letter.message, route);
+    const std::string at_source =
+        (route && route->component ? id_at_source(letter.message, *route->component)
+                                   : std::string());
     const std::string id =
         ordered_id(scope.clock.wall().time_since_epoch() / milliseconds(1), ids_.next());
     const DeadLetterNote note(why, scope.route, route ? route->source : "", at_source);

@@ -232,10 +232,7 @@ Result<std::unique_ptr<Endpoint>> make_direct(const Config& config, BuildContext
 }  // namespace
 
 void register_direct_connector(Registry& registry) {
-  ComponentInfo info;
-  info.scheme = "direct";
-  info.spec = direct_spec;
-  info.make = make_direct;
+  ComponentInfo info{"direct", direct_spec, make_direct};
   info.calls_route = true;
   registry.add(std::move(info));
   registry.allow_copies(PartKind::component, "direct");

@@ -12,10 +12,6 @@
 
 namespace drom {
 
-class Registry;
-
-void register_direct_connector(Registry& registry);
-
 // The names that routes of one engine start with. Shared by all direct endpoints; event loop
 // thread.
 class DirectChannels {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "generated/plugins.hpp"
 #include "support/endpoints.hpp"
 
 namespace drom {

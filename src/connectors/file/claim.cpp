@@ -30,9 +30,7 @@ Place beside(const Place& file, std::string_view suffix) {
 
 // Shortens `stem` as far as the file system requires.
 std::string fitted(std::string_view stem, const std::string& end) {
-  size_t size = std::min(stem.size(), NAME_MAX - end.size());
-  while (size > 0 && size < stem.size() && is_utf8_tail(stem[size])) --size;
-  return std::string(stem.substr(0, size)) + end;
+  return std::string(utf8_prefix(stem, NAME_MAX - end.size())) + end;
 }
 
 // All processes must find the same name, so the hash is a fixed one (FNV-1a).

@@ -1,5 +1,7 @@
-#include "connectors/file/file.hpp"
-
+// file: reads files from a directory and writes files into it. A handled file moves to .camel (or
+// to `move`) only when its route has succeeded; a written file appears under its name only when it
+// is complete and on the disk. Unlike Camel, the producer ignores the header CamelFileName unless
+// the route sets fileName=${header.CamelFileName}: remote input must not choose files.
 #include "connectors/file/file_endpoint.hpp"
 #include "connectors/file/lanes.hpp"
 #include "drom/spi/build_context.hpp"
@@ -97,10 +99,7 @@ Result<std::unique_ptr<Endpoint>> make_file(const Config& config, BuildContext& 
 
 void register_file_connector(Registry& registry) {
   registry.add(file::claim_store_bean());
-  ComponentInfo info;
-  info.scheme = "file";
-  info.spec = file::file_spec;
-  info.make = make_file;
+  ComponentInfo info{"file", file::file_spec, make_file};
   info.message_id_headers = {"CamelFileNameConsumed", "CamelFileLastModified"};
   info.cure = {.id_option = "fileName", .risky_options = {"fileExist"}};
   info.local = true;

@@ -4,12 +4,12 @@
 
 #include "connectors/file/change_watch.hpp"
 #include "connectors/file/file_endpoint.hpp"
-#include "connectors/file/file_filter.hpp"
 #include "connectors/file/file_headers.hpp"
+#include "connectors/file/file_options.hpp"
 #include "connectors/file/in_flight.hpp"
 #include "machines/backoff.hpp"
 #include "model/attachment.hpp"
-#include "spi/redelivering.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::file {

@@ -1,8 +1,9 @@
-#include "connectors/file/file_filter.hpp"
-
+// filterFile and filterDirectory. Expressions need the event loop thread, so these filters follow
+// the scan.
 #include <map>
 
 #include "connectors/file/file_headers.hpp"
+#include "connectors/file/file_options.hpp"
 
 namespace drom::file {
 

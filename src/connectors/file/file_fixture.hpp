@@ -8,7 +8,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "connectors/file/file.hpp"
+#include "generated/plugins.hpp"
 #include "support/endpoints.hpp"
 
 namespace drom::testing {

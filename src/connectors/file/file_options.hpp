@@ -78,5 +78,8 @@ struct ProducerOptions : CommonOptions {
 ConfigSpec file_spec();
 Result<ConsumerOptions> consumer_options(const Config& config, BuildContext& context);
 Result<ProducerOptions> producer_options(const Config& config);
+// Removes the files that a filter refuses or fails on. Returns the first such failure.
+Result<void> apply_filters(const ConsumerOptions& options, const Directory& directory,
+                           const EvalScope& scope, std::vector<FileInfo>& files);
 
 }  // namespace drom::file

@@ -5,41 +5,23 @@ namespace drom::file {
 namespace {
 
 OptionSpec text(std::string name, std::string doc, std::string example, std::string fallback = {}) {
-  return {.name = std::move(name),
-          .doc = std::move(doc),
-          .fallback = std::move(fallback),
-          .example = std::move(example)};
+  return option(std::move(name), OptionType::text, std::move(doc), std::move(fallback),
+                std::move(example));
 }
 
 OptionSpec expression(std::string name, std::string doc, std::string example) {
-  return {.name = std::move(name),
-          .type = OptionType::expression,
-          .doc = std::move(doc),
-          .example = std::move(example)};
-}
-
-OptionSpec flag(std::string name, std::string doc, std::string fallback = "false") {
-  return {.name = std::move(name),
-          .type = OptionType::boolean,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback)};
+  return option(std::move(name), OptionType::expression, std::move(doc), {}, std::move(example));
 }
 
 OptionSpec number(std::string name, OptionType type, std::string doc, std::string fallback,
                   std::string example, int64_t minimum = 0) {
-  return {.name = std::move(name),
-          .type = type,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback),
-          .example = std::move(example),
-          .minimum = minimum};
+  return bounded(
+      option(std::move(name), type, std::move(doc), std::move(fallback), std::move(example)),
+      minimum, INT64_MAX);
 }
 
 OptionSpec list(std::string name, std::string doc, std::string example) {
-  return {.name = std::move(name),
-          .type = OptionType::list,
-          .doc = std::move(doc),
-          .example = std::move(example)};
+  return option(std::move(name), OptionType::list, std::move(doc), {}, std::move(example));
 }
 
 void add_common(std::vector<OptionSpec>& out) {

@@ -7,12 +7,6 @@ namespace {
 OptionSpec text(std::string name, std::string doc, std::string example = {}) {
   return option(std::move(name), OptionType::text, std::move(doc), {}, std::move(example));
 }
-OptionSpec secret(std::string name, std::string doc) {
-  return {.name = std::move(name), .doc = std::move(doc), .secret = true};
-}
-OptionSpec flag(std::string name, std::string doc, std::string fallback = "false") {
-  return option(std::move(name), OptionType::boolean, std::move(doc), std::move(fallback));
-}
 OptionSpec limit(std::string name, OptionType type, std::string doc, std::string fallback = {}) {
   return bounded(option(std::move(name), type, std::move(doc), std::move(fallback)), 1,
                  type == OptionType::duration ? INT64_MAX : INT32_MAX);

@@ -10,7 +10,6 @@
 #include "drom/model/exchange.hpp"
 #include "drom/spi/scope.hpp"
 #include "spi/call_id.hpp"
-#include "spi/delivery_semantics.hpp"
 
 namespace drom::http {
 

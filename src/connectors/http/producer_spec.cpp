@@ -7,12 +7,6 @@ namespace {
 
 using Options = std::vector<OptionSpec>;
 
-OptionSpec secret(std::string name, std::string doc) {
-  OptionSpec out = option(std::move(name), OptionType::text, std::move(doc));
-  out.secret = true;
-  return out;
-}
-
 OptionSpec wait(std::string name, std::string doc, std::string fallback) {
   return bounded(option(std::move(name), OptionType::duration, std::move(doc), std::move(fallback)),
                  1, 24 * 3600 * 1000);
@@ -42,12 +36,6 @@ OptionSpec auth_method_option() {
                           "authBearerToken.");
   out.values = {"Basic", "Bearer"};
   return out;
-}
-
-OptionSpec number(std::string name, std::string doc, std::string fallback, int64_t low,
-                  int64_t high) {
-  return bounded(option(std::move(name), OptionType::integer, std::move(doc), std::move(fallback)),
-                 low, high);
 }
 
 void add(ConfigSpec& spec, Options options) {
@@ -91,15 +79,16 @@ Options answer_options() {
              "Follows redirects, with the method as RFC 9110 says; never from https to http, and "
              "to another origin without credentials.",
              "false"),
-      number("maxRedirects", "How many redirects of one request are followed.", "5", 1, 50),
+      number_option("maxRedirects", "How many redirects of one request are followed.", "5", 1, 50),
       response_max,
       option("contentDecoding", OptionType::boolean,
              "Asks for compressed answers and decompresses them (gzip, deflate, br). Without it "
              "none are asked for, and a body stays as it came.",
              "true"),
-      number("maxDecodingRatio",
-             "How many times larger than on the wire a body may get, beyond its first megabyte.",
-             "200", 1, 100'000),
+      number_option(
+          "maxDecodingRatio",
+          "How many times larger than on the wire a body may get, beyond its first megabyte.",
+          "200", 1, 100'000),
       option("skipResponseHeaders", OptionType::boolean,
              "Takes no header of the answer but Content-Type.", "false"),
       option("copyHeaders", OptionType::boolean,
@@ -131,22 +120,24 @@ Options time_options() {
            "30s"),
       total,
       wait("connectionTimeToLive", "How long an unused connection is kept.", "60s"),
-      number("connectionsPerRoute", "The most connections to one host.", "20", 1, 10'000),
-      number("maxTotalConnections",
-             "This endpoint opens no further connection while the engine has this many to all "
-             "hosts.",
-             "200", 1, 100'000),
+      number_option("connectionsPerRoute", "The most connections to one host.", "20", 1, 10'000),
+      number_option(
+          "maxTotalConnections",
+          "This endpoint opens no further connection while the engine has this many to all "
+          "hosts.",
+          "200", 1, 100'000),
   };
 }
 
 Options retry_options() {
   return {
-      number("maxRetries",
-             "How often a request is sent again when the connection failed, no answer came in "
-             "time, or the answer was 408, 425, 429, 502, 503 or 504. Only idempotent requests "
-             "are retried: GET, HEAD, PUT, DELETE, OPTIONS, and every method with "
-             "idempotencyKey. A request that could not connect is retried with any method.",
-             "0", 0, 100),
+      number_option(
+          "maxRetries",
+          "How often a request is sent again when the connection failed, no answer came in "
+          "time, or the answer was 408, 425, 429, 502, 503 or 504. Only idempotent requests "
+          "are retried: GET, HEAD, PUT, DELETE, OPTIONS, and every method with "
+          "idempotencyKey. A request that could not connect is retried with any method.",
+          "0", 0, 100),
       wait("retryDelay",
            "The wait before the first retry. It doubles each time, and is shortened by up to a "
            "half at random.",
@@ -184,10 +175,11 @@ Options authentication_options() {
              "The resource to ask a token for (RFC 8707)."),
       option("oauth2BodyAuthentication", OptionType::boolean,
              "Sends client id and secret in the body instead of by Basic authentication.", "false"),
-      number("oauth2CachedTokensDefaultExpirySeconds",
-             "How long a token is kept if it comes without an expiry.", "3600", 1, 365 * 86'400),
-      number("oauth2CachedTokensExpirationMarginSeconds",
-             "How long before its expiry a token is replaced.", "5", 0, 86'400),
+      number_option("oauth2CachedTokensDefaultExpirySeconds",
+                    "How long a token is kept if it comes without an expiry.", "3600", 1,
+                    365 * 86'400),
+      number_option("oauth2CachedTokensExpirationMarginSeconds",
+                    "How long before its expiry a token is replaced.", "5", 0, 86'400),
       option(
           "forwardCredentials", OptionType::boolean,
           "Sends the caller's credentials on: Authorization, Cookie, X-API-Key and the like. Those "
@@ -202,7 +194,7 @@ Options proxy_options() {
              "An HTTP proxy: http:// goes to it with the whole URL, https:// through a tunnel "
              "(CONNECT).",
              {}, "proxy.example.com"),
-      number("proxyPort", "The port of the proxy.", "8080", 1, 65'535),
+      number_option("proxyPort", "The port of the proxy.", "8080", 1, 65'535),
       option("proxyAuthUsername", OptionType::text, "The user for Basic authentication there."),
       secret("proxyAuthPassword", "The password for it."),
       option("nonProxyHosts", OptionType::text,

@@ -23,13 +23,12 @@ ConfigSpec json_validator_spec() {
   spec.title = "JSON Schema Validator";
   spec.doc =
       "Fails a message that does not match a JSON Schema, drafts 4 to 2020-12. An unknown keyword gives a warning when the route loads.";
-  spec.options.push_back(codec::flag_option(
-      "assertFormats", "Checks `format`. By default drafts 4 to 7 do, and later drafts do not.",
-      ""));
   spec.options.push_back(
-      codec::flag_option("contentCache", "Must be true: the schema is read once.", "true"));
+      flag("assertFormats",
+           "Checks `format`. By default drafts 4 to 7 do, and later drafts do not.", ""));
+  spec.options.push_back(flag("contentCache", "Must be true: the schema is read once.", "true"));
   spec.options.push_back(
-      codec::flag_option("allowContextMapAll", "Has no effect: a schema is not a template.", ""));
+      flag("allowContextMapAll", "Has no effect: a schema is not a template.", ""));
   for (const char* name : {"objectMapper", "uriSchemaLoader", "enabledDeserializationFeatures",
                            "disabledDeserializationFeatures"})
     spec.foreign.push_back(

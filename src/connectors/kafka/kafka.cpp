@@ -1,9 +1,9 @@
-#include "connectors/kafka/kafka.hpp"
-
-#include "connectors/kafka/kafka_checkup.hpp"
+// kafka: topics of Apache Kafka as source and target, over librdkafka; the bean drom.kafka holds
+// what several endpoints share.
 #include "connectors/kafka/kafka_endpoint.hpp"
 #include "connectors/kafka/kafka_login.hpp"
 #include "connectors/kafka/kafka_message.hpp"
+#include "connectors/kafka/kafka_options.hpp"
 #include "connectors/kafka/kafka_renewals.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "drom/spi/build_context.hpp"

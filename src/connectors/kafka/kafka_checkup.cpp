@@ -1,9 +1,10 @@
-#include "connectors/kafka/kafka_checkup.hpp"
-
+// What `drom doctor` checks of Kafka: the login, the addresses that the brokers advertise, the
+// topics and the right to the group. It joins no group and creates no topic.
 #include <span>
 
 #include "connectors/kafka/kafka_client.hpp"
 #include "connectors/kafka/kafka_login_feed.hpp"
+#include "connectors/kafka/kafka_options.hpp"
 #include "net/stream/tls_checkup.hpp"
 #include "rt/lane.hpp"
 

@@ -7,7 +7,6 @@
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/redelivering.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::kafka {

@@ -1,5 +1,6 @@
 #include "connectors/kafka/kafka_login_feed.hpp"
 
+#include "base/text.hpp"
 #include "rt/real_clock.hpp"
 #include "rt/task_failures.hpp"
 
@@ -12,12 +13,10 @@ constexpr std::chrono::hours kUnknownLifetime{1};
 // "a=1,b=2" as a, 1, b, 2. Confluent Cloud needs them to find the cluster.
 std::vector<std::string> extensions_of(std::string_view text) {
   std::vector<std::string> out;
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view entry = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(rest.size(), entry.size() + 1));
-    const size_t sign = std::min(entry.find('='), entry.size());
-    out.emplace_back(entry.substr(0, sign));
-    out.emplace_back(entry.substr(std::min(sign + 1, entry.size())));
+  while (!text.empty()) {
+    std::string_view entry = take_field(text, ',');
+    out.emplace_back(take_field(entry, '='));
+    out.emplace_back(entry);
   }
   return out;
 }

@@ -9,6 +9,7 @@
 
 #include "drom/config/config.hpp"
 #include "machines/partition_window.hpp"
+#include "spi/checkup.hpp"
 
 namespace drom::kafka {
 
@@ -107,5 +108,6 @@ void warn_target(const Config& config, const Options& options, Diagnostics& prob
 // Validates the options for use as a source.
 Result<void> check_consumer(const Options& options);
 Result<void> check_producer(const Options& options);
+DoctorCheck kafka_check(const Shard& shard, const Options& options, EndpointUse use);
 
 }  // namespace drom::kafka

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "connectors/kafka/kafka.hpp"
 #include "connectors/kafka/kafka_client.hpp"
 #include "connectors/kafka/kafka_error.hpp"
+#include "generated/plugins.hpp"
 #include "support/endpoints.hpp"
 
 namespace drom::kafka {

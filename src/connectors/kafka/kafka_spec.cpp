@@ -3,6 +3,7 @@
 #include "connectors/kafka/kafka_serde.hpp"
 #include "credentials/login.hpp"
 #include "net/stream/tls_options.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -14,49 +15,19 @@ constexpr int64_t kDay = 24 * kHour;
 OptionSpec text(std::string name, std::string doc, std::string example = {}) {
   return {.name = std::move(name), .doc = std::move(doc), .example = std::move(example)};
 }
-OptionSpec secret(std::string name, std::string doc) {
-  return {.name = std::move(name), .doc = std::move(doc), .secret = true};
-}
 OptionSpec wait(std::string name, std::string doc, std::string fallback, int64_t minimum = 1,
                 int64_t maximum = kDay) {
-  return {.name = std::move(name),
-          .type = OptionType::duration,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback),
-          .minimum = minimum,
-          .maximum = maximum};
-}
-OptionSpec flag(std::string name, std::string doc, std::string fallback) {
-  return {.name = std::move(name),
-          .type = OptionType::boolean,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback)};
-}
-OptionSpec number(std::string name, std::string doc, std::string fallback, int64_t minimum,
-                  int64_t maximum) {
-  return {.name = std::move(name),
-          .type = OptionType::integer,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback),
-          .minimum = minimum,
-          .maximum = maximum};
+  return number_option(std::move(name), std::move(doc), std::move(fallback), minimum, maximum,
+                       OptionType::duration);
 }
 OptionSpec size(std::string name, std::string doc, std::string fallback, int64_t minimum,
                 int64_t maximum = 1'000'000'000) {
-  return {.name = std::move(name),
-          .type = OptionType::size,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback),
-          .minimum = minimum,
-          .maximum = maximum};
+  return number_option(std::move(name), std::move(doc), std::move(fallback), minimum, maximum,
+                       OptionType::size);
 }
 OptionSpec choice(std::string name, std::string doc, std::string fallback,
                   std::vector<std::string> values) {
-  return {.name = std::move(name),
-          .type = OptionType::enumeration,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback),
-          .values = std::move(values)};
+  return enum_option(std::move(name), std::move(values), std::move(doc), std::move(fallback));
 }
 
 std::vector<OptionSpec> security_options() {
@@ -97,7 +68,7 @@ std::vector<OptionSpec> network_options() {
            kHour),
       wait("reconnectBackoffMaxMs", "The longest such pause; it doubles with every failure.", "1s",
            0, kHour),
-      number(
+      number_option(
           "maxInFlight",
           "Requests to one broker that may be unanswered at once (producer); more than 1 gives up the order per key, and runs as 1 unless "
           "enableIdempotence=false.",
@@ -149,8 +120,8 @@ std::vector<OptionSpec> shared_producer_options() {
            "Whether the broker recognises the client's retries, so that they neither duplicate "
            "nor reorder records; needs acks=all.",
            "true"),
-      number("retries", "How often a record is tried again within messageTimeoutMs.", "2147483647",
-             0, 2147483647),
+      number_option("retries", "How often a record is tried again within messageTimeoutMs.",
+                    "2147483647", 0, 2147483647),
       wait("lingerMs",
            "How long a request waits for more records; those that come while another one is "
            "under way are collected in any case.",
@@ -188,7 +159,7 @@ std::vector<OptionSpec> consumer_options() {
            "Batch mode: up to maxPollRecords records become one exchange, its body the list of "
            "their bodies. Without it every record is an exchange.",
            "false"),
-      number(
+      number_option(
           "maxPollRecords",
           "How many records one poll takes at most: of a batch in batch mode, else of those that "
           "may share a transaction (2000 there, unless this or window is given). 0 is the "
@@ -219,14 +190,16 @@ std::vector<OptionSpec> consumer_options() {
        .doc = "Source: these partitions instead of those that the group would assign. Target: "
               "the one partition to write to.",
        .example = "0,1"},
-      number("consumersCount",
-             "How many records are worked on at once. Records of one key keep their order, and so "
-             "do those without a key of one partition.",
-             "1", 1, 1000),
-      number("window",
-             "How many records may be taken from the broker and unfinished; a route that only "
-             "waits in its last send works on this many at once.",
-             "1000", 1, 1'000'000),
+      number_option(
+          "consumersCount",
+          "How many records are worked on at once. Records of one key keep their order, and so "
+          "do those without a key of one partition.",
+          "1", 1, 1000),
+      number_option(
+          "window",
+          "How many records may be taken from the broker and unfinished; a route that only "
+          "waits in its last send works on this many at once.",
+          "1000", 1, 1'000'000),
       size("windowBytes",
            "How many bytes these records may have together; at this limit no more are taken.",
            "64MB", 1),

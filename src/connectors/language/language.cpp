@@ -1,8 +1,7 @@
 // Language: a send evaluates an expression, which is usually kept in a file.
 #include "drom/config/language.hpp"
 
-#include <charconv>
-
+#include "base/hex.hpp"
 #include "config/option_value.hpp"
 #include "config/resource.hpp"
 #include "spi/endpoint_support.hpp"
@@ -76,30 +75,10 @@ class LanguageProducer final : public Producer {
   BuildContext& context_;
 };
 
-// Camel decodes the path like a form value. A '+' inside ${...} and a stray '%' stay.
-std::string decoded(std::string_view text) {
-  std::string out;
-  int depth = 0;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char* const at = &text[i];
-    if (text.substr(i).starts_with("${")) ++depth;
-    if (*at == '}' && depth > 0) --depth;
-    uint8_t byte = 0;
-    if (*at == '%' && i + 2 < text.size() &&
-        std::from_chars(at + 1, at + 3, byte, 16).ptr == at + 3) {
-      out += static_cast<char>(byte);
-      i += 2;
-    } else {
-      out += *at == '+' && depth == 0 ? ' ' : *at;
-    }
-  }
-  return out;
-}
-
 Result<std::string> script_text(const Config& config, std::string path) {
   if (path.empty()) path = config.text("resourceUri");
   if (path.starts_with("file:") || path.starts_with("classpath:")) path.insert(0, "resource:");
-  if (!path.starts_with("resource:")) path = decoded(path);
+  if (!path.starts_with("resource:")) path = percent_decode(path, true);
   Diagnostics problems;
   std::optional<std::string> text =
       read_resource(path.empty() ? config.text("script") : path, config.where(), problems);

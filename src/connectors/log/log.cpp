@@ -1,5 +1,4 @@
-#include "connectors/log/log.hpp"
-
+// log: writes messages or throughput to the engine's log. Values with secret names are masked.
 #include "connectors/log/log_format.hpp"
 #include "connectors/log/throughput.hpp"
 #include "drom/spi/build_context.hpp"
@@ -214,10 +213,7 @@ Result<std::unique_ptr<Endpoint>> make_log(const Config& config, BuildContext& c
 }  // namespace
 
 void register_log_connector(Registry& registry) {
-  ComponentInfo info;
-  info.scheme = "log";
-  info.spec = log_spec;
-  info.make = make_log;
+  ComponentInfo info{"log", log_spec, make_log};
   info.in_process = InProcess::yes;
   registry.add(std::move(info));
   registry.allow_copies(PartKind::component, "log");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/utf8.hpp"
 #include "config/secrets.hpp"
 #include "drom/base/json.hpp"
 #include "model/header_nature.hpp"
@@ -12,14 +13,9 @@ namespace {
 constexpr std::string_view kMask = "xxxxx";
 constexpr size_t kLabelWidth = 20;
 
-// Cuts at a character border, not inside a UTF-8 sequence.
 std::string shortened(std::string text, size_t max_chars) {
-  if (max_chars == 0 || text.size() <= max_chars) return text;
-  size_t end = max_chars;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0) == 0x80) --end;
-  text.resize(end);
-  text += "...";
-  return text;
+  return max_chars == 0 || text.size() <= max_chars ? std::move(text)
+                                                    : abbreviated(text, max_chars, max_chars);
 }
 
 Value masked(const Value& value);

@@ -1,8 +1,7 @@
-#include "connectors/log/log.hpp"
-
 #include <gtest/gtest.h>
 
 #include "connectors/log/log_format.hpp"
+#include "generated/plugins.hpp"
 #include "support/endpoints.hpp"
 
 namespace drom {

@@ -1,4 +1,6 @@
-#include "connectors/mock/mock.hpp"
+// mock: records messages for tests. The test API is in drom/connectors/mock.hpp.
+// Also binds the Mocks of this registry.
+#include "drom/connectors/mock.hpp"
 #include "drom/spi/build_context.hpp"
 #include "spi/delivery_semantics.hpp"
 
@@ -102,10 +104,7 @@ Result<std::unique_ptr<Endpoint>> make_mock(const Config& config, BuildContext& 
 
 void register_mock_connector(Registry& registry) {
   registry.bind<Mocks>("mocks", std::make_shared<Mocks>());
-  ComponentInfo info;
-  info.scheme = "mock";
-  info.spec = mock_spec;
-  info.make = make_mock;
+  ComponentInfo info{"mock", mock_spec, make_mock};
   info.in_process = InProcess::drops_options;
   registry.add(std::move(info));
 }

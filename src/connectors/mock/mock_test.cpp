@@ -1,9 +1,9 @@
-#include "connectors/mock/mock.hpp"
-
 #include <gtest/gtest.h>
 
 #include <thread>
 
+#include "drom/connectors/mock.hpp"
+#include "generated/plugins.hpp"
 #include "support/endpoints.hpp"
 
 namespace drom {

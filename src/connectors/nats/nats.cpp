@@ -12,7 +12,10 @@ async<> examine_stream(Client& client, const Options& options, EndpointUse use, 
   if (!stream && stream.error().type == kNotFound && !options.stream.empty()) {
     const bool exists = co_await has_stream(client, options.stream);
     if (!exists) co_return out.ok("creates the stream " + options.stream);
-    co_return out.error(ailment::kMissing, "the stream " + options.stream + " does not store '" + options.subject + "'", "add the subject to it: an existing stream is never changed");
+    co_return out.error(
+        ailment::kMissing,
+        "the stream " + options.stream + " does not store '" + options.subject + "'",
+        "add the subject to it: an existing stream is never changed");
   }
   if (!stream) co_return out.error(ailment::kMissing, stream.error().what, stream.error().hint);
   out.ok("the stream " + *stream + " stores the subject");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "connectors/nats/message.hpp"
 #include "net/http/wire/http_text.hpp"
@@ -238,11 +239,7 @@ credentials::Credential ServerSettings::decoded(credentials::Credential login) c
   return login;
 }
 
-std::string Server::name() const {
-  std::string out;
-  for (const Address& address : addresses) out += (out.empty() ? "" : ",") + address.place();
-  return out;
-}
+std::string Server::name() const { return separated(addresses, ",", &Address::place); }
 
 std::string Server::id() const {
   std::string out = name();

@@ -50,14 +50,6 @@ class OutboxSends final : public SendStore {
   Scope scope_;
 };
 
-OptionText parameter(std::string name, std::string text, const Location& where) {
-  OptionText out;
-  out.name = std::move(name);
-  out.text = std::move(text);
-  out.where = where;
-  return out;
-}
-
 void keep_sends(const std::string& data_source, const std::string& outbox, const Location& where,
                 sql::Database& database, BuildContext& context) {
   // Its relay is found by this name.
@@ -69,10 +61,10 @@ void keep_sends(const std::string& data_source, const std::string& outbox, const
     return;
   }
   const std::string uri = "outbox:" + outbox;
-  const std::vector<OptionText> source{parameter("dataSource", "#" + data_source, where)};
+  const std::vector<OptionText> source{option_text("dataSource", "#" + data_source, where)};
   std::vector<OptionText> target = source;
   target.push_back(
-      parameter("type", std::string("${exchangeProperty.") + kTargetProperty + "}", where));
+      option_text("type", std::string("${exchangeProperty.") + kTargetProperty + "}", where));
   Producer* const producer = context.producer(uri, target, where);
   if (!producer) return;
   if (const Result<std::string> table = outbox::default_table(outbox))

@@ -2,10 +2,13 @@
 #pragma once
 
 #include "outbox/relay/relay.hpp"
+#include "spi/checkup.hpp"
 
 namespace drom::outbox {
 
 ConfigSpec endpoint_spec();
 Result<OutboxOptions> read_options(const Config& config);
+DoctorCheck outbox_check(BuildContext& context, const OutboxServices& services,
+                         const OutboxOptions& options, EndpointUse use);
 
 }  // namespace drom::outbox

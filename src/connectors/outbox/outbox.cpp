@@ -1,8 +1,8 @@
-#include "connectors/outbox/outbox.hpp"
-
+// outbox: a table of events beside the business data. As a producer it inserts a row in the current
+// unit of work; as a source it is the relay, which hands every committed row to its route, in order
+// per key, until the route has accepted it.
 #include "connectors/outbox/kept_sends.hpp"
 #include "connectors/outbox/options.hpp"
-#include "connectors/outbox/outbox_checkup.hpp"
 #include "drom/spi/registry.hpp"
 #include "outbox/operate/stores.hpp"
 #include "outbox/relay/distributor.hpp"

@@ -1,5 +1,7 @@
-#include "connectors/outbox/outbox_checkup.hpp"
-
+// What `drom doctor` checks of an outbox: its tables with their rights, and in CDC mode the server,
+// the publication and the slot.
+#include "connectors/outbox/options.hpp"
+#include "outbox/operate/admin.hpp"
 #include "outbox/relay/standby_wait.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/check.hpp"
@@ -8,7 +10,6 @@
 #include "sql/checkup/checkup.hpp"
 #include "sql/checkup/rights.hpp"
 #include "sql/column.hpp"
-#include "outbox/operate/admin.hpp"
 #include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
@@ -156,13 +157,16 @@ async<> check_unread(sql::Database& database, const RelayModes& ours, Findings& 
   for (const std::string& name : *names) {
     const std::string table = "outbox_" + name;
     // The log, the archive and the subscribers of a table begin with its name.
-    const auto is_ours = [&](const auto& one) { return (table + "_").starts_with(one.first.second + "_"); };
+    const auto is_ours = [&](const auto& one) {
+      return (table + "_").starts_with(one.first.second + "_");
+    };
     if (std::ranges::any_of(ours, is_ours)) continue;
     const Result<Backlog> waiting = co_await backlog(database, own_shape(table));
     if (!waiting || waiting->due == 0) continue;
     const Result<bool> read = co_await has_relay(database, table);
     if (read && !*read)
-      out.warning(ailment::kSetting, "events wait in " + table + ", and no relay reads that table", "check the name after outbox: against the table that the application writes");
+      out.warning(ailment::kSetting, "events wait in " + table + ", and no relay reads that table",
+                  "check the name after outbox: against the table that the application writes");
   }
 }
 

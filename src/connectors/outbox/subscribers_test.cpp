@@ -1,7 +1,7 @@
 // Subscribers without a database: their names, and routes that do not go together.
 #include <gtest/gtest.h>
 
-#include "connectors/outbox/outbox.hpp"
+#include "generated/plugins.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
 #include "support/endpoints.hpp"

@@ -4,6 +4,7 @@
 
 #include "base/not_found.hpp"
 #include "base/refusal.hpp"
+#include "base/text.hpp"
 #include "connectors/platform_http/partial.hpp"
 #include "drom/base/json.hpp"
 #include "model/common_fields.hpp"
@@ -49,9 +50,7 @@ bool add_query(Headers& headers, std::string_view query, const RequestRules& rul
   size_t count = 0;
   while (!query.empty()) {
     if (++count > kQueryParametersMax) return false;
-    const size_t end = query.find('&');
-    const std::string_view pair = query.substr(0, end);
-    query = end == std::string_view::npos ? std::string_view() : query.substr(end + 1);
+    const std::string_view pair = take_field(query, '&');
     const size_t equals = pair.find('=');
     auto name = percent_decode(pair.substr(0, equals), true);
     auto value = percent_decode(

@@ -280,11 +280,6 @@ class PlatformHttpEndpoint final : public Endpoint,
   ConsumerOptions options_;
 };
 
-OptionSpec number(std::string name, std::string doc, std::string fallback, int64_t low,
-                  int64_t high, OptionType type = OptionType::integer) {
-  return bounded(option(std::move(name), type, std::move(doc), std::move(fallback)), low, high);
-}
-
 ConfigSpec platform_http_spec() {
   ConfigSpec spec;
   spec.name = "platform-http";
@@ -325,20 +320,22 @@ ConfigSpec platform_http_spec() {
           {}, "application/json"),
       option("matchOnUriPrefix", OptionType::boolean, "Serves all paths below this one, too.",
              "false"),
-      number("maxBodySize", "The largest request body; larger ones are answered with 413.", "1MB",
-             0, int64_t{1} << 40, OptionType::size),
+      number_option("maxBodySize", "The largest request body; larger ones are answered with 413.",
+                    "1MB", 0, int64_t{1} << 40, OptionType::size),
       option("useStreaming", OptionType::boolean,
              "Hands a request to the route when its headers have arrived, with the body as a "
              "stream that can be read once: by http, file and the answer itself. For a step that "
              "needs the body it is read into memory, up to 10 MB.",
              "false"),
-      number("concurrency", "How many requests the route works on at once.", "64", 1, 10'000),
-      number("queueSize", "How many further requests wait; more are answered with 503.", "1024", 1,
-             100'000),
-      number("requestTimeout",
-             "How long a client waits for its answer; then it gets 503, and what the route answers "
-             "later is dropped. 0: no limit.",
-             "0", 0, 86'400'000, OptionType::duration),
+      number_option("concurrency", "How many requests the route works on at once.", "64", 1,
+                    10'000),
+      number_option("queueSize", "How many further requests wait; more are answered with 503.",
+                    "1024", 1, 100'000),
+      number_option(
+          "requestTimeout",
+          "How long a client waits for its answer; then it gets 503, and what the route answers "
+          "later is dropped. 0: no limit.",
+          "0", 0, 86'400'000, OptionType::duration),
       option("populateBodyWithForm", OptionType::boolean,
              "Makes an object of a form (application/x-www-form-urlencoded, multipart/form-data): "
              "texts, files as objects with fileName, contentType and content, lists of names that "

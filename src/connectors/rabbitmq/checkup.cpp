@@ -1,5 +1,6 @@
-#include "connectors/rabbitmq/checkup.hpp"
-
+// What `drom doctor` checks of RabbitMQ: the login, and that exchange and queues exist as the
+// endpoint would declare them. It creates, binds and consumes nothing.
+#include "connectors/rabbitmq/ends.hpp"
 #include "connectors/rabbitmq/nodes.hpp"
 #include "rt/lane.hpp"
 

@@ -143,4 +143,9 @@ class Connection {
 
 inline constexpr int kFramesMax = 512;
 
+// Worker threads only. Blocks until the event loop has answered or `cut` is stopped.
+Result<credentials::Credential> ask_login(const Broker& broker, const Cut& cut);
+// Reports that the broker has denied this login. Any thread.
+void report_refusal(const Broker& broker, credentials::Credential credential);
+
 }  // namespace drom::rabbitmq

@@ -7,7 +7,6 @@
 namespace drom::rabbitmq {
 namespace {
 
-constexpr size_t kPollMax = 64;
 // While nothing succeeds, the delay doubles up to this many times.
 constexpr int64_t kRoundsMax = 4;
 constexpr const char* kRedelivered = "rabbitmq.redelivered";
@@ -220,17 +219,12 @@ class QueueSubscription final : public broker::Subscription {
 
 std::unique_ptr<Consumer> make_consumer(EndpointOptions options, BuildContext& context) {
   const ConsumerOptions& own = options.consumer;
-  const size_t prefetch = own.prefetch;
   broker::SourceParts parts;
   parts.system = "rabbitmq";
   parts.uri = options.uri;
-  parts.features.own_flow = true;
+  parts.features = {.own_flow = true, .keyed = false};
   parts.state->rules = retry_rules(own);
-  parts.traits = {.in_flight_max = own.concurrent,
-                  .poll_max = std::max(std::min(kPollMax, prefetch), own.concurrent),
-                  .window = prefetch,
-                  .unsettled_max = prefetch,
-                  .overtakes = true};
+  parts.options = {.concurrent = own.concurrent, .prefetch = own.prefetch};
   parts.crash_name = crash_name;
   parts.gives_up = gives_up(own);
   parts.subscribe = [queues = std::make_shared<Queues>(std::move(options), parts.state, context)] {

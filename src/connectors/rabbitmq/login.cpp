@@ -1,9 +1,9 @@
-#include "connectors/rabbitmq/login.hpp"
-
+// Lets a worker thread, which connects and reconnects by itself, ask for the current login.
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <future>
 
+#include "connectors/rabbitmq/connection.hpp"
 #include "rt/task_failures.hpp"
 
 namespace drom::rabbitmq {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
-#include "connectors/rabbitmq/login.hpp"
+#include "connectors/rabbitmq/connection.hpp"
 #include "rt/real_clock.hpp"
 
 namespace drom::rabbitmq {

@@ -1,6 +1,4 @@
-#include "connectors/rabbitmq/rabbitmq.hpp"
-
-#include "connectors/rabbitmq/checkup.hpp"
+// rabbitmq: (also spring-rabbitmq:) and the bean drom.rabbitmq: AMQP 0-9-1 by librabbitmq.
 #include "connectors/rabbitmq/ends.hpp"
 #include "drom/spi/build_context.hpp"
 #include "spi/capabilities.hpp"
@@ -105,10 +103,7 @@ Result<std::unique_ptr<Endpoint>> make_rabbitmq(const Config& config, BuildConte
 
 void register_rabbitmq_connector(Registry& registry) {
   registry.add(rabbitmq::broker_bean());
-  ComponentInfo info;
-  info.scheme = "rabbitmq";
-  info.spec = rabbitmq::endpoint_spec;
-  info.make = make_rabbitmq;
+  ComponentInfo info{"rabbitmq", rabbitmq::endpoint_spec, make_rabbitmq};
   info.message_id_headers = {"rabbitmq.messageId"};
   info.cure = {.id_option = "messageId", .risky_options = {"concurrentConsumers"}};
   info.aliases = {"spring-rabbitmq"};

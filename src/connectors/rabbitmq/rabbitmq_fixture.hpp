@@ -11,8 +11,8 @@
 
 #include "chaos/fault_proxy.hpp"
 #include "connectors/rabbitmq/message.hpp"
-#include "connectors/rabbitmq/rabbitmq.hpp"
 #include "drom/rt/random.hpp"
+#include "generated/plugins.hpp"
 #include "rt/real_clock.hpp"
 #include "support/endpoints.hpp"
 

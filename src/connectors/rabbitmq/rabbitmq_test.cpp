@@ -1,9 +1,8 @@
 // Options and mapping, without a broker.
-#include "connectors/rabbitmq/rabbitmq.hpp"
-
 #include "connectors/rabbitmq/connection.hpp"
 #include "connectors/rabbitmq/message.hpp"
 #include "connectors/rabbitmq/unroutable.hpp"
+#include "generated/plugins.hpp"
 #include "support/endpoints.hpp"
 
 namespace drom::testing {

@@ -1,6 +1,7 @@
 // Reads the options for the exchanges, queues and bindings to declare.
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "connectors/rabbitmq/options.hpp"
 
@@ -60,11 +61,7 @@ Result<void> read_arguments(const Config& config, Topology& out) {
 
 std::vector<std::string> split(std::string_view text) {
   std::vector<std::string> out;
-  while (!text.empty()) {
-    const std::string_view part = text.substr(0, text.find(','));
-    text.remove_prefix(std::min(text.size(), part.size() + 1));
-    out.emplace_back(part);
-  }
+  while (!text.empty()) out.emplace_back(take_field(text, ','));
   return out;
 }
 

@@ -1,7 +1,7 @@
-#include "connectors/redis/checkup.hpp"
-
-#include "connectors/redis/client.hpp"
+// What `drom doctor` checks of Redis: the login, and settings by which the server loses data.
 #include "spi/checkup.hpp"
+#include "connectors/redis/client.hpp"
+#include "connectors/redis/server_options.hpp"
 
 namespace drom::redis {
 namespace {

@@ -4,7 +4,6 @@
 
 #include "base/lazy_library.hpp"
 #include "base/to_number.hpp"
-#include "connectors/redis/checkup.hpp"
 #include "connectors/redis/protocol.hpp"
 #include "net/stream/tls.hpp"
 #include "spi/checkup.hpp"

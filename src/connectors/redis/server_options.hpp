@@ -59,5 +59,7 @@ void register_server_beans(Registry& registry);
 std::optional<Address> parse_address(std::string_view text, uint16_t default_port);
 // A prefix for further keys that a script uses together with `key`.
 std::string prefix_beside(const std::string& key, const Server& server);
+// Endpoints and beans of one server share the check.
+void add_server_check(const Access& access, const Location& where, BuildContext& context);
 
 }  // namespace drom::redis

@@ -1,5 +1,6 @@
-#include "connectors/seda/seda.hpp"
-
+// seda: a bounded in-memory queue between routes of one engine. The sender continues at once (or
+// waits for the reply), the receiving route works at its own pace. Nothing survives a crash of the
+// process: use outbox: where a message must not be lost.
 #include "connectors/seda/seda_durable.hpp"
 #include "connectors/seda/seda_endpoint.hpp"
 #include "drom/spi/build_context.hpp"
@@ -50,13 +51,6 @@ class SedaEndpoint final : public Endpoint, public OnDemand {
   bool consumes_ = false;
   bool produces_ = false;
 };
-
-OptionSpec flag(std::string name, std::string doc, std::string fallback) {
-  return {.name = std::move(name),
-          .type = OptionType::boolean,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback)};
-}
 
 ConfigSpec seda_spec() {
   ConfigSpec spec;
@@ -216,10 +210,7 @@ Result<std::unique_ptr<Endpoint>> make_vm(const Config& config, BuildContext& co
 }  // namespace
 
 void register_seda_connector(Registry& registry) {
-  ComponentInfo info;
-  info.scheme = "seda";
-  info.spec = seda_spec;
-  info.make = make_seda;
+  ComponentInfo info{"seda", seda_spec, make_seda};
   info.in_process = InProcess::yes;
   info.cure = {.message_id = "${header.CamelDeliveryId}", .risky_options = {"concurrentConsumers"}};
   info.attempts = {.name = "CamelRedeliveryCounter", .only_if_kept = true};

@@ -1,7 +1,6 @@
-#include "connectors/seda/seda.hpp"
-
 #include <gtest/gtest.h>
 
+#include "generated/plugins.hpp"
 #include "support/endpoints.hpp"
 
 namespace drom {

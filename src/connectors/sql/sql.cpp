@@ -1,5 +1,5 @@
-#include "connectors/sql/sql.hpp"
-
+// sql: statements against a data source, as a step (producer) or as a polled source (consumer).
+// Statements are parsed once; values are only ever bound; everything joins the unit of work.
 #include <filesystem>
 
 #include "base/utf8.hpp"
@@ -65,13 +65,6 @@ class SqlEndpoint final : public Endpoint,
   SqlServices services_;
   SqlOptions options_;
 };
-
-OptionSpec flag(std::string name, std::string doc, std::string fallback) {
-  return {.name = std::move(name),
-          .type = OptionType::boolean,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback)};
-}
 
 std::vector<OptionSpec> common_part() {
   return {

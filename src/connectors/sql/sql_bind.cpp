@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "connectors/sql/sql_text.hpp"
 #include "connectors/sql/sqlite_operands.hpp"
@@ -11,12 +12,8 @@ namespace {
 
 List split(std::string_view text, char separator) {
   List out;
-  while (true) {
-    const size_t end = text.find(separator);
-    out.emplace_back(trimmed(text.substr(0, end)));
-    if (end == std::string_view::npos) return out;
-    text.remove_prefix(end + 1);
-  }
+  for (const std::string_view field : fields_of(text, separator)) out.emplace_back(trimmed(field));
+  return out;
 }
 
 // Skips the header fields of an HTTP request. Browsers send `From`, `Date` or `Priority` by

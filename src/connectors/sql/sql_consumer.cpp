@@ -5,7 +5,7 @@
 
 #include "connectors/sql/sql_endpoint.hpp"
 #include "model/polled_row.hpp"
-#include "spi/redelivering.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::sqlc {

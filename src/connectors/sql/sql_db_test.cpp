@@ -1,8 +1,7 @@
 // sql: on real databases, through the registry and validated options.
-#include "connectors/sql/sql.hpp"
-
 #include <fstream>
 
+#include "generated/plugins.hpp"
 #include "support/endpoints.hpp"
 #include "support/sql_fixture.hpp"
 

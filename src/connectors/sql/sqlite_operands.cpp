@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text.hpp"
 #include "connectors/sql/sql_spelling.hpp"
 #include "drom/model/headers.hpp"
 
@@ -202,8 +203,6 @@ bool is_exact(const Decimal& decimal) {
   const auto [end, error] = std::to_chars(buffer, buffer + sizeof buffer, *number);
   return error == std::errc() && digits_of({buffer, end}) == digits_of(decimal.digits);
 }
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 bool is_number(std::string_view text) {
   constexpr size_t kSizeMax = 16;  // REAL holds all digits

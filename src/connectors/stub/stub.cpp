@@ -1,5 +1,5 @@
-#include "connectors/stub/stub.hpp"
-
+// stub: replaces an endpoint for `--stub SCHEMES` and tests, and accepts any parameters. Messages
+// go to the route that consumes the same stub, or are discarded if there is none.
 #include <deque>
 #include <map>
 
@@ -163,10 +163,7 @@ Result<std::unique_ptr<Endpoint>> make_stub(const Config& config, BuildContext& 
 }  // namespace
 
 void register_stub_connector(Registry& registry) {
-  ComponentInfo info;
-  info.scheme = "stub";
-  info.spec = stub_spec;
-  info.make = make_stub;
+  ComponentInfo info{"stub", stub_spec, make_stub};
   info.stands_in = true;
   registry.add(std::move(info));
 }

@@ -1,5 +1,5 @@
-#include "connectors/timer/timer.hpp"
-
+// timer: starts a route at intervals of the engine's clock. Ticks that come while the route is
+// still busy are merged into one.
 #include "base/moment.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
@@ -215,10 +215,7 @@ Result<std::unique_ptr<Endpoint>> make_timer(const Config& config, BuildContext&
 }  // namespace
 
 void register_timer_connector(Registry& registry) {
-  ComponentInfo info;
-  info.scheme = "timer";
-  info.spec = timer_spec;
-  info.make = make_timer;
+  ComponentInfo info{"timer", timer_spec, make_timer};
   registry.add(std::move(info));
 }
 

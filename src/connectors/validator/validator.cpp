@@ -77,8 +77,7 @@ ConfigSpec xsd_spec() {
                           .type = OptionType::enumeration,
                           .doc = "There is only this one.",
                           .values = {"http://www.w3.org/2001/XMLSchema"}});
-  spec.options.push_back(
-      codec::flag_option("useSharedSchema", "Has no effect: it avoids a bug of Java.", ""));
+  spec.options.push_back(flag("useSharedSchema", "Has no effect: it avoids a bug of Java.", ""));
   for (const char* name : {"resourceResolver", "resourceResolverFactory", "schemaFactory"})
     spec.foreign.push_back({name, "leave it out: includes and imports are relative to the schema"});
   return spec;

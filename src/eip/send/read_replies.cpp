@@ -21,10 +21,6 @@ struct ReadReplies : std::set<std::string> {
   }
 };
 
-bool is_named(std::string_view name, std::initializer_list<std::string_view> names) {
-  return std::ranges::find(names, name) != names.end();
-}
-
 bool names_body(std::string_view text) {
   constexpr std::string_view kReaders[] = {"${body",       "${in.body",    "${mandatorybody",
                                            "${prettybody", "${tojsonbody", "${jq(",
@@ -38,7 +34,7 @@ bool option_reads_body(const OptionText& option) {
   if (!option.is_expression) return names_body(option.text);
   const ExpressionSpec& expression = option.expression;
   if (expression.native) return true;
-  if (is_named(expression.language, {"constant", "header", "exchangeProperty", "variable"}))
+  if (is_among(expression.language, {"constant", "header", "exchangeProperty", "variable"}))
     return false;
   return expression.language != "simple" || names_body(expression.text);
 }
@@ -116,7 +112,7 @@ class ReplyWalk {
   bool step(const StepSpec& spec, bool read) {
     const std::string& name = spec.name;
     if (name == "to" || name == "toD") return send(spec, read);
-    if (is_named(name, {"setBody", "transform", "throwException", "rollback", "stop"}))
+    if (is_among(name, {"setBody", "transform", "throwException", "rollback", "stop"}))
       return options_read_body(spec);
     if (name == "sagaStep") {
       const bool declined = std::exchange(declined_, false);
@@ -131,7 +127,7 @@ class ReplyWalk {
       return true;
     }
     // The results of parts and branches count only for a strategy.
-    const bool apart = is_named(name, {"split", "multicast", "aggregate"});
+    const bool apart = is_among(name, {"split", "multicast", "aggregate"});
     const bool after = apart ? name != "aggregate" && spec.find("aggregationStrategy") : read;
     bool inside = false;
     if (name == "multicast" || name == "loadBalance") {
@@ -140,7 +136,7 @@ class ReplyWalk {
       inside = block(spec.steps, after);
     }
     for (const StepSpec& clause : spec.clauses) inside = block(clause.steps, after) || inside;
-    const bool optional = is_named(name, {"filter", "loop", "idempotentConsumer"});
+    const bool optional = is_among(name, {"filter", "loop", "idempotentConsumer"});
     return inside || (optional && read) || !is_blind(spec) || options_read_body(spec);
   }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "config/option_value.hpp"
 #include "config/secrets.hpp"
 #include "config/uri_text.hpp"
@@ -15,16 +16,11 @@ namespace {
 constexpr const char* kNotInHosts = "/?#%@\\:";
 
 void append_escaped(std::string& out, std::string_view value, std::string_view separators) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
   for (const char c : value) {
-    if (separators.find(c) == std::string_view::npos) {
+    if (separators.find(c) == std::string_view::npos)
       out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += kHex[byte >> 4];
-    out += kHex[byte & 15];
+    else
+      append_percent(out, c);
   }
 }
 

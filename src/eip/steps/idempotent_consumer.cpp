@@ -170,7 +170,10 @@ class IdempotentConsumer final : public AsyncProcessor {
   void skip(Exchange& exchange, const Scope& scope) {
     const LogLevel level = std::has_single_bit(++logged_) ? LogLevel::info : LogLevel::debug;
     if (scope.log.enabled(level))
-      log_about(exchange, scope.log)->write(level, scope.route, std::string(scope.step) + " skips a duplicate (" + std::to_string(logged_) + " so far)");
+      log_about(exchange, scope.log)
+          ->write(level, scope.route,
+                  std::string(scope.step) + " skips a duplicate (" + std::to_string(logged_) +
+                      " so far)");
     exchange.properties.set(kDuplicate, true);
     if (!exchange.unit) {
       ++skipped_;

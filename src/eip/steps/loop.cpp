@@ -1,7 +1,7 @@
 // Loop: runs its children a number of times, or while a condition holds.
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
-#include "eip/named_function.hpp"
+#include "eip/named_bean.hpp"
 #include "eip/rounds.hpp"
 #include "spi/attachments/handling.hpp"
 #include "spi/call_id.hpp"

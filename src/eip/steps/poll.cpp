@@ -219,7 +219,8 @@ Step make_poll_enrich(const StepSpec& spec, const Config& config, BuildContext& 
 
 void register_poll_step(Registry& registry) {
   registry.add(StepInfo{"poll", poll_spec, make_poll, {.has_span = true, .polls = true}});
-  registry.add(StepInfo{"pollEnrich", poll_enrich_spec, make_poll_enrich, {.has_span = true, .polls = true}});
+  registry.add(StepInfo{
+      "pollEnrich", poll_enrich_spec, make_poll_enrich, {.has_span = true, .polls = true}});
 }
 
 }  // namespace drom

@@ -1,7 +1,7 @@
 // Calls C++: `process` and `bean` run a function that was registered by name, or one that the
 // fluent DSL carries along. What the function throws fails the exchange.
 #include "eip/bean_methods.hpp"
-#include "eip/named_function.hpp"
+#include "eip/named_bean.hpp"
 
 namespace drom {
 namespace {

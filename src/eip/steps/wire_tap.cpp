@@ -3,7 +3,7 @@
 #include <deque>
 
 #include "drom/rt/unit_of_work.hpp"
-#include "eip/named_function.hpp"
+#include "eip/named_bean.hpp"
 #include "eip/send/dynamic_send.hpp"
 #include "rt/completions.hpp"
 #include "spi/background_work.hpp"

@@ -6,7 +6,6 @@
 #include "engine/endpoint_options.hpp"
 #include "engine/stand_ins.hpp"
 #include "spi/alias.hpp"
-#include "spi/load/replaced_component.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -80,8 +79,8 @@ class AliasRewriter {
     const EndpointUri uri =
         split_uri(resolve_uri(written->text, context_.properties(), where, problems).value_or(""));
     const Alias* const alias = registry.find<Alias>(uri.scheme);
-    if (!alias || is_replaced(registry, uri.scheme) || context_.endpoints().stubbed(uri.scheme))
-      return;
+    const ComponentInfo* const own = registry.component(uri.scheme);
+    if (!alias || (own && own->replaces) || context_.endpoints().stubbed(uri.scheme)) return;
     const ComponentInfo& component = *registry.component(uri.scheme);
     const ConfigSpec spec = component.spec();
     const Config config = Config::validate(

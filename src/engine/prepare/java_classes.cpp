@@ -1,8 +1,8 @@
 #include "engine/prepare/java_classes.hpp"
 
 #include "config/option_value.hpp"
-#include "spi/load/bean_type_hint.hpp"
 #include "spi/named_format.hpp"
+#include "spi/step_support.hpp"
 #include "sql/sql_server.hpp"
 
 namespace drom {

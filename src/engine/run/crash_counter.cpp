@@ -1,5 +1,6 @@
 #include "engine/run/crash_counter.hpp"
 
+#include "base/text.hpp"
 #include "config/secrets.hpp"
 #include "spi/test_doubles.hpp"
 #include "spi/unreadable.hpp"
@@ -13,13 +14,6 @@ constexpr size_t kNotesMax = 100'000;
 constexpr milliseconds kSeekFor{10'000};
 // An error handler can kill the process too. After these crashes it does not get the message.
 constexpr int64_t kCrashesToSkipHandlers = kCrashesToSetAside + 2;
-
-// FNV-1a: the number must be the same in each process and release.
-uint64_t lasting_number(std::string_view text) {
-  uint64_t hash = 0xcbf29ce484222325;
-  for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
-  return hash;
-}
 
 bool runs_alone(int64_t crashes) { return judge_crashes(crashes) == AfterCrashes::run_alone; }
 
@@ -51,7 +45,7 @@ CrashCounter::CrashCounter(std::unique_ptr<Consumer> consumer, Services services
 async<Result<void>> CrashCounter::open() {
   stopped_ = false;
   if (notes_) return inner_->open();
-  Result<file::CrashNotes> notes = file::CrashNotes::open(lasting_number(s_.source));
+  Result<file::CrashNotes> notes = file::CrashNotes::open(fnv1a(s_.source));
   if (!notes) {
     if (!std::exchange(warned_, true))
       s_.log.info(s_.route, "crashes are not counted: " + notes.error().what +
@@ -88,7 +82,7 @@ async<Result<Batch>> CrashCounter::poll_noting(size_t max) {
     const std::string name = source_.name_of(exchange);
     if (name.empty()) continue;
     notes_left_ -= std::min<size_t>(notes_left_, 1);
-    Running run{lasting_number(name)};
+    Running run{fnv1a(name)};
     int64_t& crashes = counts_[run.message];
     const auto found = found_.extract(run.message);
     if (found) crashes = found.mapped();
@@ -124,7 +118,7 @@ async<CrashGate::Held> CrashCounter::await_turn(int64_t crashes) {
 
 void CrashCounter::set_aside(Exchange& exchange, const std::string& name, int64_t crashes) {
   const Error error(ErrorKind::data, crash_reason(kCrashesToSetAside));
-  const bool first = aside_.emplace(lasting_number(name), name).second;
+  const bool first = aside_.emplace(fnv1a(name), name).second;
   if (crashes < kCrashesToSkipHandlers || !first)
     fail_unreadable(exchange, error);
   else

@@ -11,7 +11,6 @@
 #include "observe/counters.hpp"
 #include "rt/files/crash_notes.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/redelivering.hpp"
 
 namespace drom {
 

@@ -96,17 +96,6 @@ std::string exchange_text(const Exchange& exchange, const Scope& scope) {
          ")";
 }
 
-// The values of the headers by which a source names its messages; empty if one is missing.
-std::string id_at_source(const Message& message, const ComponentInfo& source) {
-  std::string id;
-  for (const std::string& name : source.message_id_headers) {
-    const Value* const part = message.headers.find(name);
-    if (!part) return {};
-    id += (id.empty() ? "" : "/") + part->to_text();
-  }
-  return id;
-}
-
 DeadLetterNote note_about(const Exchange& exchange, const Error& why, const RouteGraph* graph,
                           std::string_view route) {
   if (!graph) return {why, route, {}, {}};
@@ -309,13 +298,14 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
       is_not_found(*exchange.error) && exchange.pattern == ExchangePattern::in_out;
   const bool quiet = handled || continued || buried || exchange.kept || answered;
   // Its source decides whether it comes again.
-  const bool returns = !quiet && exchange.delivery != 0 && exchange.pattern != ExchangePattern::in_out;
+  const bool returns =
+      !quiet && exchange.delivery != 0 && exchange.pattern != ExchangePattern::in_out;
   const LogLevel level = quiet ? LogLevel::debug : policy.exhausted_level;
   if (level != LogLevel::off && scope.log.enabled(level))
     log_about(exchange, scope.log)
         ->write(level, scope.route,
-                (returns ? "failed at " : "gave up at ") + exchange.error->where + attempts_text(attempts) + " [" +
-                    std::string(to_string(exchange.error->kind)) +
+                (returns ? "failed at " : "gave up at ") + exchange.error->where +
+                    attempts_text(attempts) + " [" + std::string(to_string(exchange.error->kind)) +
                     "]: " + exchange.error->message() + exchange_text(exchange, scope));
   if (!clause && !buried) {
     exchange.error_exhausted = true;

@@ -77,8 +77,7 @@ ConfigSpec avro_spec() {
        .doc =
            "The schema file, or the schema itself as JSON text. The data of a container file is converted to it.",
        .example = "order.avsc"},
-      codec::flag_option("container",
-                         "The body is an .avro file: a list of data with its own schema."),
+      flag("container", "The body is an .avro file: a list of data with its own schema."),
       {.name = "library",
        .type = OptionType::enumeration,
        .doc = "Has no effect: both write the same bytes.",

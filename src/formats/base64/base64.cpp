@@ -61,7 +61,7 @@ ConfigSpec base64_spec() {
        .doc = "Letters in a line, rounded down to a multiple of 4; 0 writes no line breaks.",
        .fallback = "76"},
       {.name = "lineSeparator", .doc = "Ends each line, also the last; CR LF by default."},
-      codec::flag_option("urlSafe", "Writes - and _ instead of + and /, and no padding."),
+      flag("urlSafe", "Writes - and _ instead of + and /, and no padding."),
   };
   spec.example = "- marshal:\n    base64: {lineLength: 0}\n";
   return spec;

@@ -2,13 +2,12 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "formats/csv/reader.hpp"
 
 namespace drom::csv {
 namespace {
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 struct Fit {
   char delimiter;

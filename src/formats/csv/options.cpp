@@ -3,6 +3,7 @@
 #include <set>
 
 #include "config/option_value.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom::csv {
 namespace {
@@ -161,13 +162,6 @@ class OptionReader {
   bool failed_ = false;
 };
 
-OptionSpec switch_option(std::string name, std::string doc, std::string fallback = "false") {
-  return {.name = std::move(name),
-          .type = OptionType::boolean,
-          .doc = std::move(doc),
-          .fallback = std::move(fallback)};
-}
-
 std::vector<OptionSpec> option_specs() {
   using enum OptionType;
   std::vector<OptionSpec> out = {
@@ -182,43 +176,39 @@ std::vector<OptionSpec> option_specs() {
            "Separates fields. With `auto`, unmarshal picks tab, semicolon, comma or bar. It also "
            "does for useMaps if none of delimiter, format and header is given.",
        .fallback = ","},
-      switch_option("useMaps", "Unmarshal makes a map of each row instead of a list."),
-      switch_option("useOrderedMaps", "The same as useMaps: maps keep their order."),
+      flag("useMaps", "Unmarshal makes a map of each row instead of a list."),
+      flag("useOrderedMaps", "The same as useMaps: maps keep their order."),
       {.name = "header",
        .type = list,
        .doc = "The column names. Default: the first row for unmarshal, the keys for marshal.",
        .example = "id,name"},
-      switch_option("skipHeaderRecord", "Unmarshal drops the first row; marshal writes no names."),
-      switch_option("captureHeaderRecord",
-                    "Unmarshal puts the column names into the header CamelCsvHeaderRecord."),
-      switch_option("writeHeader", "Marshal starts with the names. Default: if `header` is given.",
-                    ""),
-      switch_option("ignoreHeaderCase", "Keys of the maps that unmarshal makes match in any case."),
-      switch_option("allowMissingColumnNames",
-                    "Accepts columns without a name. A map has the last one under the empty key."),
-      switch_option("ignoreExtraFields",
-                    "useMaps drops fields behind the last column. Default: if `header` is given.",
-                    ""),
-      switch_option(
-          "allowShortLastRow",
-          "Unmarshal accepts a last row that has no line end and fewer fields than all others."),
+      flag("skipHeaderRecord", "Unmarshal drops the first row; marshal writes no names."),
+      flag("captureHeaderRecord",
+           "Unmarshal puts the column names into the header CamelCsvHeaderRecord."),
+      flag("writeHeader", "Marshal starts with the names. Default: if `header` is given.", ""),
+      flag("ignoreHeaderCase", "Keys of the maps that unmarshal makes match in any case."),
+      flag("allowMissingColumnNames",
+           "Accepts columns without a name. A map has the last one under the empty key."),
+      flag("ignoreExtraFields",
+           "useMaps drops fields behind the last column. Default: if `header` is given.", ""),
+      flag("allowShortLastRow",
+           "Unmarshal accepts a last row that has no line end and fewer fields than all others."),
       {.name = "skipLines",
        .type = integer,
        .doc = "Unmarshal skips this many lines first, such as a title.",
        .fallback = "0",
        .minimum = 0},
-      switch_option(
+      flag(
           "skipTitle",
           "Unmarshal skips the rows above the first with several filled fields. Default: for useMaps, if an empty row or empty fields set them apart and the rows below do not look like them.",
           ""),
-      switch_option("ignoreEmptyLines",
-                    "Unmarshal skips empty lines; with useMaps also rows of only delimiters.",
-                    "true"),
-      switch_option(
+      flag("ignoreEmptyLines",
+           "Unmarshal skips empty lines; with useMaps also rows of only delimiters.", "true"),
+      flag(
           "ignoreSurroundingSpaces",
           "Unmarshal drops spaces around fields. Unless it is set to false, they are dropped around column names, and everywhere below a header such as `a, b`."),
-      switch_option("trim", "Drops white space around values, also inside of quotes."),
-      switch_option("trailingDelimiter", "Each row ends with a delimiter."),
+      flag("trim", "Drops white space around values, also inside of quotes."),
+      flag("trailingDelimiter", "Each row ends with a delimiter."),
       {.name = "quote", .doc = "The character that encloses a field.", .fallback = "\""},
       {.name = "quoteMode",
        .type = enumeration,
@@ -231,11 +221,11 @@ std::vector<OptionSpec> option_specs() {
       {.name = "recordSeparator",
        .doc = "Marshal ends each row with this. Unmarshal reads LF, CRLF and CR.",
        .fallback = "\\r\\n"},
-      switch_option("escapeFormulas",
-                    "Marshal puts ' in front of a text that a spreadsheet would run. The database "
-                    "dialects turn this off.",
-                    "true"),
-      switch_option(
+      flag("escapeFormulas",
+           "Marshal puts ' in front of a text that a spreadsheet would run. The database "
+           "dialects turn this off.",
+           "true"),
+      flag(
           "lazyLoad",
           "Unmarshal leaves a large file or an HTTP stream to a streaming split of ${body}, which reads it row by row."),
       {.name = "maxResultSize",
@@ -246,7 +236,7 @@ std::vector<OptionSpec> option_specs() {
   };
   for (const std::string name :
        {"header", "quote", "escape", "commentMarker", "nullString", "recordSeparator"})
-    out.push_back(switch_option(name + "Disabled", "Turns `" + name + "` off."));
+    out.push_back(flag(name + "Disabled", "Turns `" + name + "` off."));
   return out;
 }
 

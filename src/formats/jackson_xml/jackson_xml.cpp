@@ -49,7 +49,7 @@ ConfigSpec xml_spec() {
        .doc = "Elements that unmarshal makes a list even if there is only one.",
        .example = "item"},
       codec::result_size_option(),
-      codec::flag_option("enableJaxbAnnotationModule", "Has no effect: there are no Java classes."),
+      flag("enableJaxbAnnotationModule", "Has no effect: there are no Java classes."),
   };
   codec::Jackson::add_options(spec, "application/xml");
   spec.example = "- marshal:\n    jacksonXml: {rootName: order}\n";

@@ -59,7 +59,7 @@ ConfigSpec json_format_spec() {
                   "Accepted for compatibility with Camel; there is one JSON library.", "Jackson"),
       {.name = "namingStrategy",
        .doc = "Has no effect: as in Camel, the keys of maps stay as they are."},
-      codec::flag_option("combineUnicodeSurrogates", "Has no effect: emoji are never escaped.", ""),
+      flag("combineUnicodeSurrogates", "Has no effect: emoji are never escaped.", ""),
       codec::json_size_option(),
   };
   codec::Jackson::add_options(spec, "application/json");

@@ -101,11 +101,10 @@ ConfigSpec json_lines_spec() {
   spec.title = "JSON Lines";
   spec.doc = "One JSON value on each line (JSONL, NDJSON), to a list and back.";
   spec.options = {
-      codec::flag_option("lazyLoad",
-                         "Reads a large file or a stream record by record, for a streaming split."),
+      flag("lazyLoad", "Reads a large file or a stream record by record, for a streaming split."),
       codec::json_size_option(),
-      codec::flag_option("contentTypeHeader",
-                         "Marshal sets the header Content-Type to application/x-ndjson.", "true"),
+      flag("contentTypeHeader", "Marshal sets the header Content-Type to application/x-ndjson.",
+           "true"),
   };
   spec.example = "- unmarshal:\n    jsonLines: {}\n";
   return spec;

@@ -36,7 +36,6 @@ std::vector<OptionSpec> server_options() {
 }
 
 std::vector<OptionSpec> schema_options() {
-  using codec::flag_option;
   return {
       {.name = "schema",
        .doc = "A file, or the schema itself. Marshal writes it, else the subject's latest version. "
@@ -59,11 +58,10 @@ std::vector<OptionSpec> schema_options() {
                   {"TopicNameStrategy", "RecordNameStrategy", "TopicRecordNameStrategy"},
                   "The subject is TOPIC-value, the record's full name, or TOPIC-NAME.",
                   "TopicNameStrategy"),
-      flag_option("isKey", "The data is a key: TOPIC-key, and the header __key_schema_id."),
-      flag_option("autoRegisterSchemas", "Marshal adds `schema` to the subject if it is new.",
-                  "true"),
-      flag_option("normalizeSchemas", "The registry ignores the spelling when it compares."),
-      flag_option("useLatestVersion", "The subject's latest version takes the place of `schema`."),
+      flag("isKey", "The data is a key: TOPIC-key, and the header __key_schema_id."),
+      flag("autoRegisterSchemas", "Marshal adds `schema` to the subject if it is new.", "true"),
+      flag("normalizeSchemas", "The registry ignores the spelling when it compares."),
+      flag("useLatestVersion", "The subject's latest version takes the place of `schema`."),
       bounded(option("useSchemaId", OptionType::integer,
                      "The schema with this id takes the place of `schema`."),
               1, INT32_MAX),
@@ -75,7 +73,7 @@ std::vector<OptionSpec> schema_options() {
                   "Marshal writes a prefix of 5 or of 17 bytes, or the header __value_schema_id. "
                   "Unmarshal reads all three.",
                   "id"),
-      flag_option("validate", "JSON is checked against its schema.", "true"),
+      flag("validate", "JSON is checked against its schema.", "true"),
       codec::result_size_option(),
   };
 }

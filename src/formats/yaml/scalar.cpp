@@ -10,10 +10,6 @@
 namespace drom::yaml {
 namespace {
 
-bool is_one_of(std::string_view text, std::initializer_list<std::string_view> words) {
-  return std::ranges::find(words, text) != words.end();
-}
-
 std::optional<Value> in_base(const std::string& text, int base) {
   int64_t out = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out, base);
@@ -51,7 +47,7 @@ std::optional<Value> number(std::string_view text) {
   const int factor = sign.empty() ? 1 : -1;
   if (!sign.empty() || text.starts_with('+')) text.remove_prefix(1);
   if (text.substr(0, 1).find_first_of(".0123456789") == kNone) return std::nullopt;
-  if (is_one_of(text, {".inf", ".Inf", ".INF"}))
+  if (is_among(text, {".inf", ".Inf", ".INF"}))
     return factor * std::numeric_limits<double>::infinity();
   std::string digits(text);
   std::erase(digits, '_');
@@ -67,11 +63,11 @@ std::optional<Value> number(std::string_view text) {
 }  // namespace
 
 std::optional<Value> typed_scalar(std::string_view text) {
-  if (is_one_of(text, {"", "~", "null", "Null", "NULL"})) return Value();
-  if (is_one_of(text, {"true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON"})) return true;
-  if (is_one_of(text, {"false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF"}))
+  if (is_among(text, {"", "~", "null", "Null", "NULL"})) return Value();
+  if (is_among(text, {"true", "True", "TRUE", "yes", "Yes", "YES", "on", "On", "ON"})) return true;
+  if (is_among(text, {"false", "False", "FALSE", "no", "No", "NO", "off", "Off", "OFF"}))
     return false;
-  if (is_one_of(text, {".nan", ".NaN", ".NAN"})) return std::numeric_limits<double>::quiet_NaN();
+  if (is_among(text, {".nan", ".NaN", ".NAN"})) return std::numeric_limits<double>::quiet_NaN();
   return number(text);
 }
 

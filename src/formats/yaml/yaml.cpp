@@ -40,7 +40,7 @@ ConfigSpec yaml_spec() {
        .type = OptionType::enumeration,
        .doc = "Has no effect: there is one YAML library.",
        .values = {"SnakeYAML"}},
-      codec::flag_option("prettyFlow", "Writes each item in brackets on its own line."),
+      flag("prettyFlow", "Writes each item in brackets on its own line."),
       {.name = "maxAliasesForCollections",
        .type = OptionType::integer,
        .doc = "A message fails if it has more aliases of lists and maps.",
@@ -48,10 +48,10 @@ ConfigSpec yaml_spec() {
        .minimum = 0},
       codec::result_size_option(),
       codec::tree_type_option(),
-      codec::flag_option("useApplicationContextClassLoader", unused, ""),
-      codec::flag_option("allowAnyType", unused, ""),
+      flag("useApplicationContextClassLoader", unused, ""),
+      flag("allowAnyType", unused, ""),
       {.name = "typeFilter", .doc = unused},
-      codec::flag_option("allowRecursiveKeys", "Has no effect: a key is always a scalar.", ""),
+      flag("allowRecursiveKeys", "Has no effect: a key is always a scalar.", ""),
   };
   for (const char* name : {"constructor", "representer", "dumperOptions", "resolver"})
     spec.foreign.push_back({name, "it names a Java object: leave it out"});

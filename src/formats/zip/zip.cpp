@@ -102,9 +102,9 @@ ConfigSpec zip_spec() {
   spec.title = "Zip File";
   spec.doc = "Packs the body into a zip archive, or unpacks one. CamelFileName names the file.";
   spec.options = {
-      codec::flag_option("usingIterator", "Unmarshal gives a list of all files, for split."),
-      codec::flag_option("allowEmptyDirectory", "That list has an empty item for each folder."),
-      codec::flag_option("preservePathElements", "Marshal keeps the folders of CamelFileName."),
+      flag("usingIterator", "Unmarshal gives a list of all files, for split."),
+      flag("allowEmptyDirectory", "That list has an empty item for each folder."),
+      flag("preservePathElements", "Marshal keeps the folders of CamelFileName."),
       codec::decompressed_size_option(),
       {.name = "maxEntries",
        .type = OptionType::integer,

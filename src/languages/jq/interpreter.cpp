@@ -272,7 +272,7 @@ Result<void> check_words(std::string_view text) {
       word += c;
       continue;
     }
-    if (std::ranges::all_of(word, expr::is_digit) && is_large(Value(word).to_double().value_or(0)))
+    if (std::ranges::all_of(word, is_digit) && is_large(Value(word).to_double().value_or(0)))
       return would_round();
     word.clear();
   }

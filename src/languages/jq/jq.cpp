@@ -40,7 +40,7 @@ std::vector<std::string> plain_fields(std::string_view text) {
     }
   }
   for (const std::string& name : out)
-    if (name.empty() || expr::is_digit(name[0])) return {};
+    if (name.empty() || is_digit(name[0])) return {};
   return out;
 }
 

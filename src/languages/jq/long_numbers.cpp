@@ -29,7 +29,7 @@ bool differ_by_rounding(double a, double b) {
 Value take_number(std::string_view& text) {
   size_t at = 0;
   const auto skip_digits = [&](size_t from) {
-    for (; from < text.size() && expr::is_digit(text[from]); ++from) at = from + 1;
+    for (; from < text.size() && is_digit(text[from]); ++from) at = from + 1;
   };
   const auto has = [&](size_t place, std::string_view letters) {
     return place < text.size() && letters.find(text[place]) != std::string_view::npos;
@@ -190,7 +190,7 @@ std::optional<std::string> LongNumbers::reconcile_text(std::string_view first,
   if (first == second) return std::string(first);
   std::string out;
   while (!first.empty() && !second.empty()) {
-    if (!expr::is_digit(first[0]) || !expr::is_digit(second[0])) {
+    if (!is_digit(first[0]) || !is_digit(second[0])) {
       if (first[0] != second[0]) return std::nullopt;
       out += first[0];
       first.remove_prefix(1);

@@ -32,25 +32,6 @@ std::string hmac(std::string_view key, std::string_view text) {
   return {out.begin(), out.begin() + size};
 }
 
-std::string escaped(std::string_view text, bool keep_slashes) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '.' || c == '_' || c == '~' || (c == '/' && keep_slashes);
-    if (plain) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += kDigits[byte / 16U];
-    out += kDigits[byte % 16U];
-  }
-  return out;
-}
-
 // "20261130T120000Z".
 std::string stamp_of(WallTime time) {
   std::string out = to_iso8601(time).substr(0, 19);
@@ -170,9 +151,9 @@ std::string sha256_hex(std::string_view bytes) { return to_hex(digest_of(EVP_sha
 
 std::string md5(std::string_view bytes) { return digest_of(EVP_md5(), bytes); }
 
-std::string encode(std::string_view text) { return escaped(text, false); }
+std::string encode(std::string_view text) { return percent_encode(text, "-._~"); }
 
-std::string encode_path(std::string_view path) { return escaped(path, true); }
+std::string encode_path(std::string_view path) { return percent_encode(path, "-._~/"); }
 
 std::string encode_pairs(const Pairs& pairs) {
   std::string out;

@@ -1,6 +1,6 @@
-#include "net/stream/pinned_tls.hpp"
-
 #include <boost/asio/ssl/verify_context.hpp>
+
+#include "net/stream/tls.hpp"
 
 namespace drom::http {
 

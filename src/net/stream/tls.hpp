@@ -29,4 +29,7 @@ Error handshake_error(SSL* ssl, const std::string& peer, const boost::system::er
 // certificate is rejected only after the handshake.
 std::optional<Error> refused_by_alert(const std::string& peer, const boost::system::error_code& ec);
 
+// A client's TLS context that accepts exactly one certificate, whatever it names. Load time.
+Result<TlsContext> pinned_tls(const std::string& file);
+
 }  // namespace drom::http

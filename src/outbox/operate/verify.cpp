@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/text.hpp"
 #include "outbox/operate/admin.hpp"
 #include "outbox/table/check.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
@@ -21,16 +22,12 @@ namespace {
 
 using Level = Finding::Level;
 
-std::string count_of(int64_t n, const std::string& noun) {
-  return std::to_string(n) + " " + noun + (n == 1 ? "" : "s");
-}
-
 // Rounds down to whole seconds for display.
 std::string shown(milliseconds age) {
   return to_string(milliseconds(std::max<int64_t>(0, age.count() / 1000 * 1000)));
 }
 
-std::string rows_are(int64_t n) { return count_of(n, "row") + (n == 1 ? " is" : " are"); }
+std::string rows_are(int64_t n) { return counted(n, "row") + (n == 1 ? " is" : " are"); }
 
 class Verifier {
  public:
@@ -138,11 +135,11 @@ class Verifier {
       live_ += sql::integer(row[1]) - expired;
       if (expired == 0) {
         add(Level::ok, "relays",
-            "relay " + row[0].to_text() + " holds " + count_of(sql::integer(row[1]), "bucket"));
+            "relay " + row[0].to_text() + " holds " + counted(sql::integer(row[1]), "bucket"));
         continue;
       }
       add(Level::warning, "relays",
-          "relay " + row[0].to_text() + " holds " + count_of(expired, "bucket") +
+          "relay " + row[0].to_text() + " holds " + counted(expired, "bucket") +
               " by a lease that ran out " + shown(milliseconds(sql::integer(row[3]))) + " ago",
           "it has died or hangs; a running relay takes over by itself, else start one");
     }
@@ -167,7 +164,7 @@ class Verifier {
       if (!orphans) co_return std::move(orphans.error());
       if (const int64_t n = sql::integer(orphans->rows.at(0)[0]); n > 0)
         add(Level::warning, "states",
-            "drom_trouble holds " + count_of(n, "row") + " of events that are gone or sent",
+            "drom_trouble holds " + counted(n, "row") + " of events that are gone or sent",
             "DELETE FROM drom_trouble WHERE resource = '" + shape_.trouble_name() +
                 "' AND row_id NOT IN (SELECT " + id + " FROM " + shape_.sql_table + " AS t);");
     } else {
@@ -180,7 +177,7 @@ class Verifier {
       if (!odd) co_return std::move(odd.error());
       if (const int64_t n = sql::integer(odd->rows.at(0)[0]); n > 0)
         add(Level::error, "states",
-            (n == 1 ? "1 row says" : count_of(n, "row") + " say") + " both sent and not sent",
+            (n == 1 ? "1 row says" : counted(n, "row") + " say") + " both sent and not sent",
             "compare status and sent_at; no relay of ours writes them so");
     }
     co_return Result<void>();
@@ -193,7 +190,7 @@ class Verifier {
     for (const auto& [state, count] : now->counts)
       if (std::ranges::find(outbox::states(), state) == outbox::states().end())
         unknown +=
-            (unknown.empty() ? "" : ", ") + count_of(count, "row") + " in state '" + state + "'";
+            (unknown.empty() ? "" : ", ") + counted(count, "row") + " in state '" + state + "'";
     if (unknown.empty())
       add(Level::ok, "states", "every row is in a state that we know");
     else

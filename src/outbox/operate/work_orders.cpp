@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/operate/outbox_work.hpp"
 #include "outbox/operate/row_message.hpp"
@@ -21,13 +22,6 @@ constexpr int kOrderAttempts = 4;  // after a deadlock with a relay, or a row th
 const work::Action* action_named(const work::Info& info, const std::string& name) {
   const auto at = std::ranges::find(info.actions, name, &work::Action::name);
   return at == info.actions.end() ? nullptr : &*at;
-}
-
-template <class Range, class Text>
-std::string enumerated(const Range& range, Text text) {
-  std::string out;
-  for (const auto& one : range) out += (out.empty() ? "" : ", ") + std::string(text(one));
-  return out;
 }
 
 void add_sentence(std::string& text, const std::string& sentence) {
@@ -84,8 +78,9 @@ Result<void> OutboxWork::check(const work::Order& order) const {
                  : "no value is known that makes a row due"),
         "a replay needs mode=claim and sentPolicy=mark, and dueValues beside a statusColumn");
   if (!action_named(info_, order.action))
-    return Error(ErrorKind::data, "an outbox has no action '" + order.action + "'",
-                 "its actions are " + enumerated(info_.actions, std::mem_fn(&work::Action::name)));
+    return Error(
+        ErrorKind::data, "an outbox has no action '" + order.action + "'",
+        "its actions are " + separated(info_.actions, ", ", std::mem_fn(&work::Action::name)));
   if (order.ids.size() > work::kPageMax)
     return Error(ErrorKind::data,
                  "an order takes at most " + std::to_string(work::kPageMax) + " ids");
@@ -99,7 +94,7 @@ Result<void> OutboxWork::check(const work::Order& order) const {
                order.target.empty() ? "a replay of " + info_.name + " goes to one subscriber"
                                     : info_.name + " has no subscriber '" + order.target + "'",
                targets.empty() ? "name none, and the events go to the route of its relay"
-                               : "name one of " + enumerated(targets, std::identity()));
+                               : "name one of " + separated(targets, ", ", std::identity()));
 }
 
 // Takes the rows whose phase allows the action, and says why for every other id.
@@ -112,8 +107,10 @@ OutboxWork::Outcome OutboxWork::choose(const work::Order& order, const WorkRows&
   for (auto row = found.begin(); row != found.end(); ++row) by_id.emplace(row->item.id, row);
   for (const std::string& id : order.ids) {
     const auto exact = by_id.find(id);
-    const auto row = exact != by_id.end() ? exact->second :
-        std::ranges::find_if(found, [&](const WorkRow& one) { return has_id(one, id); });
+    const auto row =
+        exact != by_id.end()
+            ? exact->second
+            : std::ranges::find_if(found, [&](const WorkRow& one) { return has_id(one, id); });
     if (!taken.insert(row == found.end() ? id : row->item.id).second) continue;
     std::string why;
     if (row == found.end() && table_.logged && id.starts_with(kInLog))
@@ -125,7 +122,7 @@ OutboxWork::Outcome OutboxWork::choose(const work::Order& order, const WorkRows&
             (row->item.phase == Phase::done ? row->item.state
                                             : std::string(to_string(row->item.phase))) +
             "; " + order.action + " takes events that are " +
-            enumerated(phases, [](Phase one) { return to_string(one); });
+            separated(phases, ", ", [](Phase one) { return to_string(one); });
     else if (!order.means(row->item))
       why = "another event has got the id " + id + " meanwhile";
     else if (!order.expects(row->item.phase))

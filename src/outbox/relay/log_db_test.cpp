@@ -1,6 +1,6 @@
 // Log mode on a real PostgreSQL: everything once and in key order, transactions that stay open,
 // rows on hold, take-over, rotation.
-#include "connectors/outbox/outbox.hpp"
+#include "generated/plugins.hpp"
 #include "outbox/operate/outbox_work.hpp"
 #include "outbox/relay/log_mode_fixture.hpp"
 #include "support/endpoints.hpp"

@@ -1,7 +1,7 @@
 // An outbox with relays and subscribers, on each database and in each mode that has tables.
 #pragma once
 
-#include "connectors/outbox/outbox.hpp"
+#include "generated/plugins.hpp"
 #include "outbox/relay/distributor.hpp"
 #include "outbox/relay/log_mode_fixture.hpp"
 #include "outbox/table/subscribers.hpp"

@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 
+#include "base/text.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/local_times.hpp"
 #include "outbox/table/prepare.hpp"
@@ -54,9 +55,7 @@ std::string alter(const Syntax& syntax, const CatalogTable& table, std::string_v
 }
 
 std::string names(const CatalogTable& table) {
-  std::string out;
-  for (const CatalogColumn& column : table.columns) out += (out.empty() ? "" : ", ") + column.name;
-  return out;
+  return separated(table.columns, ", ", &CatalogColumn::name);
 }
 
 class Resolver {

@@ -1,26 +1,18 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.hpp"
 #include "outbox/table/foreign_table.hpp"
 #include "outbox/table/local_times.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom::outbox {
 namespace {
 
 OptionSpec column(std::string name, std::string doc, std::string fallback = {},
                   std::string example = {}) {
-  OptionSpec out;
-  out.name = std::move(name);
-  out.doc = std::move(doc);
-  out.fallback = std::move(fallback);
-  out.example = std::move(example);
-  return out;
-}
-
-OptionSpec flag(std::string name, std::string doc, std::string fallback) {
-  OptionSpec out = column(std::move(name), std::move(doc), std::move(fallback));
-  out.type = OptionType::boolean;
-  return out;
+  return option(std::move(name), OptionType::text, std::move(doc), std::move(fallback),
+                std::move(example));
 }
 
 bool is_value(const std::string& text) {
@@ -123,15 +115,9 @@ ForeignTable mapped_table(const Config& config, Reader& reader) {
   return out;
 }
 
-std::vector<std::string> parts_of(const std::string& text) {
-  std::vector<std::string> out(1);
-  for (const char c : text) {
-    if (c == ':')
-      out.emplace_back();
-    else if (c != ' ')
-      out.back() += c;
-  }
-  return out;
+std::vector<std::string> parts_of(std::string text) {
+  std::erase(text, ' ');
+  return fields_of<std::string>(text, ':');
 }
 
 // column:placement[:alias]

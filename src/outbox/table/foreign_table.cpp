@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/sql.hpp"
@@ -11,8 +12,6 @@ namespace {
 
 constexpr std::string_view kPayloadField = "payload";  // of the envelope
 constexpr std::string_view kIdHeader = "id";
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 // As Java's trim(): everything up to the space is blank.
 bool is_blank(std::string_view text) {

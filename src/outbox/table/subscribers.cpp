@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "sql/dialect/catalog.hpp"
@@ -19,12 +20,7 @@ constexpr size_t kNameMax = 20;
 
 // The name as used in a table name. It has no underscores, so that a subscriber's log tables
 // (..._log) cannot collide with another subscriber's table.
-std::string lowered(std::string_view name) {
-  std::string out(name);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
-}
+std::string lowered(std::string_view name) { return ascii_lower(name); }
 
 bool is_name(std::string_view text) {
   const auto letter = [](char c) { return c >= 'a' && c <= 'z'; };

@@ -1,4 +1,5 @@
 #include "rt/files/file_name.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -44,13 +45,8 @@ bool part_matches(std::string_view pattern, std::string_view text, bool case_sen
 }
 
 std::vector<std::string_view> parts_of(std::string_view path) {
-  std::vector<std::string_view> out;
-  while (!path.empty()) {
-    const size_t slash = path.find('/');
-    if (slash != 0) out.push_back(path.substr(0, slash));
-    if (slash == std::string_view::npos) break;
-    path.remove_prefix(slash + 1);
-  }
+  std::vector<std::string_view> out = fields_of(path, '/');
+  std::erase(out, "");
   return out;
 }
 

@@ -177,7 +177,8 @@ class Reader {
     const Places::Inside shown(context_, {.id = text.name + "/wait",
                                           .name = "sagaWait",
                                           .label = text.name,
-                                          .where = config.where(), .traits = {.role = StepRole::saga_decision}});
+                                          .where = config.where(),
+                                          .traits = {.role = StepRole::saga_decision}});
     Branch branch{add(std::move(text), rule, config)};
     const Forward before = forward_;
     Forward after = before;
@@ -226,9 +227,11 @@ class Reader {
     turns_back(spec.where, "move the sagaReject before that step");
     const std::string name =
         config.has("name") ? config.text("name") : name_of_block(spec, "reject");
-    const Places::Inside shown(
-        context_,
-        {.id = name, .name = spec.name, .label = label_of(spec, "reason"), .where = spec.where, .traits = {.role = StepRole::saga_decision}});
+    const Places::Inside shown(context_, {.id = name,
+                                          .name = spec.name,
+                                          .label = label_of(spec, "reason"),
+                                          .where = spec.where,
+                                          .traits = {.role = StepRole::saga_decision}});
     add({name, {}, {expression(name + "/reason", spec, config, "reason", Use::value)}},
         in.rule(Kind::reject), config);
   }

@@ -118,4 +118,11 @@ class Place {
 // The options of a saga or block as a stored message.
 Result<Value> store_options(const Object& options, TracePtr trace = nullptr);
 
+// For sagas of the node's own service whose name these routes lack.
+void report_undefined(const Node& node, const std::string& name, int64_t count);
+
+// Logs one warning for each other service that has open sagas and no live process. It waits for the
+// lease of a process that may have died, and ends when `stop` rings.
+async<> report_stranded_services(Node& node, Alarm& stop);
+
 }  // namespace drom::saga

@@ -1,7 +1,7 @@
 #include "saga/run/recovery.hpp"
 
+#include "saga/run/node.hpp"
 #include "saga/run/run.hpp"
-#include "saga/run/stranded.hpp"
 
 namespace drom::saga {
 namespace {

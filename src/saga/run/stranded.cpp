@@ -1,4 +1,5 @@
-#include "saga/run/stranded.hpp"
+// Reports the open sagas that no process runs, as after a rename. Event loop thread only.
+#include "saga/run/node.hpp"
 
 namespace drom::saga {
 namespace {

@@ -10,7 +10,7 @@ OptionSpec text_option(std::string name, std::string doc, std::string fallback =
   return option(std::move(name), OptionType::text, std::move(doc), std::move(fallback));
 }
 
-OptionSpec flag(std::string name, std::string doc, std::string fallback = {}) {
+OptionSpec switch_of(std::string name, std::string doc, std::string fallback = {}) {
   return option(std::move(name), OptionType::boolean, std::move(doc), std::move(fallback));
 }
 
@@ -61,18 +61,18 @@ std::vector<OptionSpec> shared_options(std::vector<OptionSpec> own) {
               "bindingMode", {"off", "json", "auto"},
               "json reads request bodies as JSON before the route sees them; auto also answers a JSON request with a text as a JSON string.",
               ""),
-          flag("enableCORS", "Lets browsers call from other origins."),
-          flag("clientRequestValidation",
-               "Answers 400 to requests that lack a required parameter or body, or whose "
-               "parameter is none of the allowed values."),
-          flag("enableNoContentResponse", "Answers 204 instead of an empty list or object."),
+          switch_of("enableCORS", "Lets browsers call from other origins."),
+          switch_of("clientRequestValidation",
+                    "Answers 400 to requests that lack a required parameter or body, or whose "
+                    "parameter is none of the allowed values."),
+          switch_of("enableNoContentResponse", "Answers 204 instead of an empty list or object."),
           text_option(
               "idempotencyKeys",
               "A bean of type drom.idempotencyKeys: a POST, PUT, PATCH or DELETE that repeats an Idempotency-Key gets the stored answer."),
           option("login", OptionType::list,
                  "Login beans, as for platform-http: one of them must accept the request, else it "
                  "gets 401. `none` opens an operation to everybody."),
-          flag("apiDocs", "False leaves it out of the OpenAPI document."),
+          switch_of("apiDocs", "False leaves it out of the OpenAPI document."),
       })
     own.push_back(std::move(spec));
   return own;
@@ -86,7 +86,7 @@ ConfigSpec param_spec() {
           enum_option("type", {"path", "query", "header", "body", "formData"},
                       "Where it is in the request.", "path"),
           text_option("description", "What it is, for people."),
-          flag("required", "Whether a request must have it.", "true"),
+          switch_of("required", "Whether a request must have it.", "true"),
           text_option("defaultValue",
                       "The value of a query, header or formData parameter that is missing."),
           example(text_option("dataType",
@@ -139,9 +139,9 @@ ConfigSpec security_definitions_spec() {
       {clause(
            "apiKey", "A key in a header, the query or a cookie.",
            {key, description, required(text_option("name", "The name of the header or parameter.")),
-            flag("inHeader", "It is a header.", "false"),
-            flag("inQuery", "It is a query parameter.", "false"),
-            flag("inCookie", "It is a cookie.", "false")}),
+            switch_of("inHeader", "It is a header.", "false"),
+            switch_of("inQuery", "It is a query parameter.", "false"),
+            switch_of("inCookie", "It is a cookie.", "false")}),
        clause("basicAuth", "User and password.", {key, description}),
        clause("bearerToken", "A token in the Authorization header.",
               {key, description, text_option("format", "The form of the token, such as JWT.")}),
@@ -174,7 +174,7 @@ ConfigSpec verb_spec(const std::string& name) {
       name, "An operation: " + name + " of a path.",
       shared_options({
           text_option("routeId", "The id of the route that serves the operation."),
-          flag("deprecated", "Marks it so in the OpenAPI document.", "false"),
+          switch_of("deprecated", "Marks it so in the OpenAPI document.", "false"),
           text_option("type", "The name of the type of the request body; [] behind it: a list."),
           text_option("outType", "The name of the type of the answer; [] behind it: a list."),
       }),
@@ -262,12 +262,14 @@ ConfigSpec rest_configuration_spec() {
           "bindingMode", {"off", "json", "auto"},
           "json reads request bodies as JSON before the route sees them; auto also answers a JSON request with a text as a JSON string.",
           "off"),
-      flag("enableCORS", "Lets browsers call from other origins.", "false"),
-      flag("clientRequestValidation",
-           "Answers 400 to requests that lack a required parameter or body, or whose parameter is "
-           "none of the allowed values.",
-           "false"),
-      flag("enableNoContentResponse", "Answers 204 instead of an empty list or object.", "false"),
+      switch_of("enableCORS", "Lets browsers call from other origins.", "false"),
+      switch_of(
+          "clientRequestValidation",
+          "Answers 400 to requests that lack a required parameter or body, or whose parameter is "
+          "none of the allowed values.",
+          "false"),
+      switch_of("enableNoContentResponse", "Answers 204 instead of an empty list or object.",
+                "false"),
       inert_option("inlineRoutes", OptionType::boolean,
                    "an operation always calls its direct route"),
       inert_option("bindingPackageScan", OptionType::text, "there are no Java classes"),

@@ -1,4 +1,5 @@
 #include "sql/mysql/mysql_text.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -7,8 +8,6 @@ namespace drom::sql {
 namespace {
 
 constexpr size_t kValuesMax = 65'535;  // the protocol counts placeholders in 16 bits
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 // Characters of an unquoted name. A `$` after one is part of the name.
 bool is_name(char c) {

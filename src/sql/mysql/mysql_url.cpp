@@ -1,3 +1,4 @@
+#include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "sql/mysql/mysql_database.hpp"
@@ -11,20 +12,10 @@ Error wrong_url(std::string what) {
 }
 
 Result<std::string> decoded(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += text[i];
-      continue;
-    }
-    const int high = i + 2 < text.size() ? hex_digit(text[i + 1]) : -1;
-    const int low = i + 2 < text.size() ? hex_digit(text[i + 2]) : -1;
-    if (high < 0 || low < 0 || (high == 0 && low == 0))
+  for (size_t at = text.find('%'); at != kNone; at = text.find('%', at + 1))
+    if (percent_byte(text, at) <= 0)
       return wrong_url("a '%' in it is not followed by two hexadecimal digits");
-    out += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return out;
+  return percent_decode(text);
 }
 
 constexpr std::string_view kSchemes[] = {"mysql://", "mariadb://", "jdbc:mysql://",
@@ -35,13 +26,6 @@ std::optional<std::string_view> after_scheme(std::string_view url) {
   for (const std::string_view scheme : kSchemes)
     if (url.starts_with(scheme)) return url.substr(scheme.size());
   return std::nullopt;
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
 }
 
 // sslMode and useSSL as Connector/J and MariaDB's Java driver have them.
@@ -73,13 +57,13 @@ Result<void> set_parameter(const std::string& name, std::string value, bool jdbc
     if (!mode) return wrong_url("sslmode is disable, prefer, require or verify-full");
     options.tls = *mode;
   } else if (jdbc) {
-    const std::string key = lower(name);
+    const std::string key = ascii_lower(name);
     if (key == "sslmode" || key == "usessl") {
-      const auto mode = java_tls(key, lower(value));
+      const auto mode = java_tls(key, ascii_lower(value));
       if (!mode) return wrong_url("it has an unknown " + name);
       options.tls = *mode;
     } else if ((key == "servertimezone" || key == "connectiontimezone" || key == "timezone") &&
-               lower(value) == "utc") {
+               ascii_lower(value) == "utc") {
       options.time_zone = "+00:00";
     }
   } else {
@@ -90,8 +74,7 @@ Result<void> set_parameter(const std::string& name, std::string value, bool jdbc
 
 Result<void> read_parameters(std::string_view query, bool jdbc, MysqlOptions& options) {
   while (!query.empty()) {
-    const std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(query.size(), pair.size() + 1));
+    const std::string_view pair = take_field(query, '&');
     const size_t equals = pair.find('=');
     if (pair.empty()) continue;
     Result<std::string> name = decoded(pair.substr(0, equals));

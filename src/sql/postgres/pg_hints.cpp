@@ -23,15 +23,6 @@ constexpr const char* kSchemaOfTable =
 constexpr milliseconds kNotifyPause{10};
 constexpr Backoff kListenRetry{seconds(1), 2, seconds(5)};
 
-std::string in_quotes(const std::string& channel) {
-  std::string out = "\"";
-  for (const char c : channel) {
-    if (c == '"') out += '"';
-    out += c;
-  }
-  return out + "\"";
-}
-
 // A channel is `kind:table`, or belongs to the leases.
 std::string table_of_channel(const std::string& channel) {
   const size_t colon = channel.find(':');
@@ -65,7 +56,7 @@ async<Result<void>> listen_new(PgCore& core, PgConnection& connection, std::set<
         {Command{std::string("SELECT ") + kSchemaOfTable, List(1, table_of_channel(channel))}},
         false, false);
     for (const std::string& name : server_channels(channel))
-      trip.commands.push_back(Command{"LISTEN " + in_quotes(name), {}});
+      trip.commands.push_back(Command{"LISTEN " + kPostgres.quoted(name), {}});
     const Result<std::vector<Rows>> done = co_await connection.run(trip);
     if (!done) co_return done.error();
     for (const std::string& name : server_channels(channel))

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/postgres_database.hpp"
@@ -74,14 +75,7 @@ std::string first_of(const std::string& list) { return list.substr(0, list.find(
 
 // An empty entry stands for the default.
 std::vector<std::string> entries_of(const std::string& list) {
-  std::vector<std::string> out(1);
-  for (const char c : list) {
-    if (c == ',')
-      out.emplace_back();
-    else
-      out.back() += c;
-  }
-  return out;
+  return fields_of<std::string>(list, ',');
 }
 
 // Empty if libpq must choose, or will report a mistake.

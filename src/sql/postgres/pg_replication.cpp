@@ -2,6 +2,7 @@
 // (COPY BOTH). It speaks the simple query protocol only.
 #include <boost/asio/io_context.hpp>
 
+#include "sql/dialect/syntax.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/pg_error.hpp"
 #include "sql/postgres/pgoutput.hpp"
@@ -24,15 +25,6 @@ std::string literal(std::string_view text) {
     out += c;
   }
   return out + "'";
-}
-
-std::string identifier(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"') out += '"';
-    out += c;
-  }
-  return out + "\"";
 }
 
 struct FreeCopy {
@@ -62,9 +54,9 @@ class PgReplication final : public ReplicationStream {
 
   async<Result<void>> start(std::string slot, std::string publication) override {
     Result<void> done = co_await command(
-        "START_REPLICATION SLOT " + identifier(slot) +
+        "START_REPLICATION SLOT " + kPostgres.quoted(slot) +
             " LOGICAL 0/0 (proto_version '1', messages 'true', publication_names " +
-            literal(identifier(publication)) + ")",
+            literal(kPostgres.quoted(publication)) + ")",
         PGRES_COPY_BOTH);
     status_at_ = core_->real_clock->steady();
     co_return done;

@@ -4,6 +4,7 @@
 #include <array>
 #include <bit>
 
+#include "base/value_wire.hpp"
 #include "rt/failpoint.hpp"
 #include "sql/route_call.hpp"
 #include "sql/sqlite/sqlite_replay.hpp"
@@ -20,20 +21,11 @@ constexpr size_t kQuickStatementsMax = 8;
 constexpr size_t kQuickBytesMax = size_t{16} * 1024;
 constexpr milliseconds kQuickTimeMax{2};
 
-size_t size_of(const Value& value) {
-  size_t out = sizeof(Value) + value.raw().size();
-  if (const List* const list = value.as_list())
-    for (const Value& item : *list) out += size_of(item);
-  if (const Object* const object = value.as_object())
-    for (const auto& [name, item] : *object) out += name.size() + size_of(item);
-  return out;
-}
-
-size_t size_of(std::span<const Command> commands) {
+size_t footprint(std::span<const Command> commands) {
   size_t out = 0;
   for (const Command& command : commands) {
     out += command.sql.size();
-    for (const Value& value : command.params) out += size_of(value);
+    for (const Value& value : command.params) out += footprint(value);
   }
   return out;
 }
@@ -56,7 +48,7 @@ size_t digest_of(const Rows& rows) {
 
 bool can_share(const SqliteUnit& unit, std::span<const Command> commands) {
   return !unit.alone && unit.journal.size() + commands.size() <= kJournalStatementsMax &&
-         unit.bytes + size_of(commands) <= kJournalBytesMax &&
+         unit.bytes + footprint(commands) <= kJournalBytesMax &&
          std::ranges::all_of(commands, is_row_statement, &Command::sql);
 }
 
@@ -105,7 +97,7 @@ Result<void> SqliteGroup::control(const char* sql, const Cancellation* cancellat
 
 bool SqliteGroup::is_quick(const SqliteUnit& unit, std::span<const Command> commands) const {
   return connection_.in_transaction() && (applied_ || unit.journal.empty()) &&
-         commands.size() <= kQuickStatementsMax && size_of(commands) <= kQuickBytesMax &&
+         commands.size() <= kQuickStatementsMax && footprint(commands) <= kQuickBytesMax &&
          can_share(unit, commands) && std::ranges::all_of(commands, [this](const Command& one) {
            return connection_.has_been_quick(one.sql);
          });
@@ -227,7 +219,7 @@ std::optional<Result<std::vector<Rows>>> SqliteGroup::run(SqliteUnit& unit,
   }
   unit.complete = !unit.alone;
   if (unit.alone) return rows;
-  unit.bytes += size_of(commands);
+  unit.bytes += footprint(commands);
   for (size_t i = 0; i < commands.size(); ++i) {
     unit.bytes += tapes[i].size();
     unit.journal.push_back({std::move(commands[i]), std::move(tapes[i]), digest_of((*rows)[i])});

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 
 namespace drom::sql {
@@ -19,9 +20,7 @@ std::string_view literal_of(sqlite3_value* value) {
 
 // FNV-1a, folded.
 void drom_hash(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
-  uint64_t hash = 0xcbf29ce484222325;
-  for (const char c : literal_of(values[0]))
-    hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+  const uint64_t hash = fnv1a(literal_of(values[0]));
   sqlite3_result_int64(context, static_cast<int64_t>((hash ^ hash >> 53) & ((1ULL << 53) - 1)));
 }
 

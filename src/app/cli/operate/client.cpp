@@ -64,7 +64,9 @@ bool are_twins(const Processes& processes) {
     for (const Answer& store : (*own)["stores"].items()) ids.insert(store["id"].text());
     stores.insert(std::move(ids));
     for (const Answer& node : (*nodes)["nodes"].items()) seen.insert(node["url"].text());
-    shared |= std::ranges::all_of(processes, [&](const auto& one) { return one.pid == process.pid || seen.contains(one.url); });
+    shared |= std::ranges::all_of(processes, [&](const auto& one) {
+      return one.pid == process.pid || seen.contains(one.url);
+    });
   }
   return shared && stores.size() == 1;
 }

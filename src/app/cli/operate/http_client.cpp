@@ -6,7 +6,7 @@
 #include "net/http/client/connection.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "net/http/wire/url.hpp"
-#include "net/stream/pinned_tls.hpp"
+#include "net/stream/tls.hpp"
 
 namespace drom::cli::operate {
 namespace {

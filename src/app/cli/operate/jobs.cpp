@@ -178,7 +178,8 @@ class Jobs {
   }
 
   Object with_signature(Object order) const {
-    const std::string named = options_.scope == Scope::dead ? "" : environment_variable("USER").value_or("");
+    const std::string named =
+        options_.scope == Scope::dead ? "" : environment_variable("USER").value_or("");
     order.set("actor", named.empty() ? os_user() : named);
     if (!options_.reason.empty()) order.set("reason", options_.reason);
     return order;

@@ -76,7 +76,8 @@ class Repair {
 
   Result<void> check() const {
     if (!items_.has_names() && !items_.has_filter() && !options_.all && options_.store.empty())
-      return Error(ErrorKind::config, is(Scope::sagas) ? "a saga is required" : "say which " + noun() + "s",
+      return Error(ErrorKind::config,
+                   is(Scope::sagas) ? "a saga is required" : "say which " + noun() + "s",
                    "give ids, --key, --type, --state, --older-than or --all");
     const bool asks = change_.action == "discard"
                           ? ::isatty(STDIN_FILENO) != 0
@@ -117,7 +118,8 @@ class Repair {
         if (Result<void> clear = check_meaning(name, by_id, *found); !clear) return clear;
         // A row that waits for its own time will be tried without an order.
         const auto waits = std::ranges::count_if(*found, [&](const Answer& item) {
-          return is(Scope::outbox) && change_.action == "retry" && item["phase"].text() == "scheduled";
+          return is(Scope::outbox) && change_.action == "retry" &&
+                 item["phase"].text() == "scheduled";
         });
         scheduled_ += waits;
         std::erase_if(*found, [&](const Answer& item) { return action_for(item).empty(); });

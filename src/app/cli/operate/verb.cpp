@@ -26,8 +26,10 @@ Verb::Verb(CLI::App& parent, const std::string& name, const char* doc, const std
   app->add_flag("--json", options->json, "Prints one JSON object per line");
 }
 
-CLI::Option* Verb::filter(const char* name, std::string& target, const char* type, const char* doc) {
-  if (options->scope != Scope::outbox && options->scope != Scope::sagas) return value(name, target, type, doc);
+CLI::Option* Verb::filter(const char* name, std::string& target, const char* type,
+                          const char* doc) {
+  if (options->scope != Scope::outbox && options->scope != Scope::sagas)
+    return value(name, target, type, doc);
   return app->add_option(name, target, doc)->type_name(type);
 }
 
@@ -62,7 +64,7 @@ void Verb::filters() {
 
 void Verb::state() {
   filter("--state", options->state, "STATE",
-        "Those that are open, scheduled, due, running, retrying, parked, dead or done");
+         "Those that are open, scheduled, due, running, retrying, parked, dead or done");
 }
 
 CLI::Option* Verb::ids() {

@@ -27,11 +27,13 @@ class Verb {
 
   // An empty value, as of a shell variable that is not set, would select more than was meant.
   template <class T>
-  CLI::Option* value(const char* name, T& target, const char* type, const char* doc) {
+  CLI::Option* value(const char* name, T& target, const char* type, const char* doc,
+                     CLI::App* group = nullptr) {
     const auto filled = [](const std::string& text) {
       return text.empty() ? "the value is empty" : "";
     };
-    CLI::Option* const option = app->add_option(name, target, doc)->type_name(type)->check(filled);
+    CLI::Option* const option =
+        (group ? group : app)->add_option(name, target, doc)->type_name(type)->check(filled);
     return name[0] == '-' ? option->allow_extra_args(false) : option;
   }
 

@@ -14,8 +14,7 @@
 namespace drom::cli::operate {
 
 std::string printable(std::string_view text, size_t bytes_max) {
-  size_t end = std::min(text.size(), bytes_max);
-  while (end > 0 && end < text.size() && is_utf8_tail(text[end])) --end;
+  const size_t end = utf8_prefix(text, bytes_max).size();
   const std::string plain = escape_controls(text.substr(0, end));
   const bool is_utf8 = find_invalid_utf8(plain) == std::string_view::npos;
   std::string out;

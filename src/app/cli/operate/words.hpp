@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "app/cli/operate/answer.hpp"
-#include "app/words.hpp"
+#include "base/text.hpp"
 
 namespace drom::cli::operate {
 

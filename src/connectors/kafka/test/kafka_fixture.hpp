@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "connectors/kafka/kafka.hpp"
 #include "connectors/kafka/test/kafka_admin.hpp"
+#include "generated/plugins.hpp"
 #include "rt/real_clock.hpp"
 #include "support/endpoints.hpp"
 

@@ -11,13 +11,11 @@ namespace {
 using enum OptionType;
 
 OptionSpec count(const char* name, const char* fallback, const char* doc, int64_t minimum = 1) {
-  return bounded({.name = name, .type = integer, .doc = doc, .fallback = fallback}, minimum,
-                 1'000'000);
+  return number_option(name, doc, fallback, minimum, 1'000'000);
 }
 
 OptionSpec span(const char* name, const char* fallback, const char* doc, int64_t minimum = 1) {
-  return bounded({.name = name, .type = duration, .doc = doc, .fallback = fallback}, minimum,
-                 INT32_MAX);
+  return number_option(name, doc, fallback, minimum, INT32_MAX, duration);
 }
 
 void add_shared_options(ConfigSpec& spec, const char* concurrent) {

@@ -11,7 +11,7 @@ namespace {
 
 bool is_among(char c, std::string_view set) { return set.find(c) != std::string_view::npos; }
 bool is_ascii(char c) { return static_cast<unsigned char>(c) < 0x80; }
-bool is_alphanumeric(char c) { return expr::is_digit(c) || ((c | ' ') >= 'a' && (c | ' ') <= 'z'); }
+bool is_alphanumeric(char c) { return is_digit(c) || ((c | ' ') >= 'a' && (c | ' ') <= 'z'); }
 
 char take_char(std::string_view& rest) {
   if (rest.empty()) return '\0';

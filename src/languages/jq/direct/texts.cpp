@@ -83,8 +83,7 @@ Value as_number(Evaluation& run, const Value& input, const Value&) {
   // Some versions read nan and infinity.
   if (text.empty() || (is_letter(text[0]) && !std::strchr("nisNIS", text[0]))) return run.fail();
   const std::string_view digits = text.substr(text[0] == '-' ? 1 : 0);
-  const bool simple = !digits.empty() && expr::is_digit(digits.front()) &&
-                      expr::is_digit(digits.back()) &&
+  const bool simple = !digits.empty() && is_digit(digits.front()) && is_digit(digits.back()) &&
                       digits.find_first_not_of("0123456789.") == std::string_view::npos;
   constexpr size_t kDigitsMax = 15;
   const std::optional<double> number =
@@ -195,7 +194,7 @@ Value uri_text(Evaluation& run, const Value& input, const Value&) {
   for (const char c : slow_text(run, text)) {
     const auto code = static_cast<unsigned char>(c);
     if (c == '\0' || kDisputed.find(c) != std::string_view::npos) return run.give_up();
-    if (is_letter(c) || expr::is_digit(c) || kUnreserved.find(c) != std::string_view::npos)
+    if (is_letter(c) || is_digit(c) || kUnreserved.find(c) != std::string_view::npos)
       out += c;
     else
       out.append({'%', kHex[code >> 4], kHex[code & 15]});

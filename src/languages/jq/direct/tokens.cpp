@@ -12,10 +12,10 @@ namespace {
 constexpr std::string_view kDigits = "0123456789";
 
 size_t name_size(std::string_view text) {
-  if (text.empty() || expr::is_digit(text[0])) return 0;
+  if (text.empty() || is_digit(text[0])) return 0;
   return std::ranges::find_if_not(text,
                                   [](char c) {
-                                    return c == '_' || expr::is_digit(c) ||
+                                    return c == '_' || is_digit(c) ||
                                            ((c | ' ') >= 'a' && (c | ' ') <= 'z');
                                   }) -
          text.begin();
@@ -25,7 +25,7 @@ size_t name_size(std::string_view text) {
 bool looks_like_exponent(std::string_view text) {
   if (!text.starts_with('e') && !text.starts_with('E')) return false;
   const size_t digit = text.substr(1).starts_with('+') || text.substr(1).starts_with('-') ? 2 : 1;
-  return digit < text.size() && expr::is_digit(text[digit]) &&
+  return digit < text.size() && is_digit(text[digit]) &&
          std::min(text.find_first_not_of(kDigits, digit), text.size()) >= name_size(text);
 }
 
@@ -76,7 +76,7 @@ std::string_view Tokens::next() {
   const char first = rest_[0];
   const std::string_view tail = rest_.substr(1);
   const size_t name = name_size(tail);
-  if (expr::is_digit(first)) {
+  if (is_digit(first)) {
     cut_number();
   } else if (name_size(rest_) > 0) {
     cut(Kind::word, 0, name_size(rest_));

@@ -58,8 +58,7 @@ std::string said(std::string_view body) {
     else if (!out.empty() && out.back() != ' ')
       out += ' ';
   }
-  size_t end = std::min(out.size(), kSaidMax);
-  while (end < out.size() && end > 0 && is_utf8_tail(out[end])) --end;
+  const size_t end = utf8_prefix(out, kSaidMax).size();
   const bool cut = end < out.size() || body.size() > 4 * kSaidMax;
   out.resize(end);
   while (out.ends_with(' ')) out.pop_back();

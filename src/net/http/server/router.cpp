@@ -1,4 +1,5 @@
 #include "net/http/server/router.hpp"
+#include "base/text.hpp"
 
 namespace drom::http {
 namespace {
@@ -7,16 +8,9 @@ constexpr size_t kSegmentsMax = 64;
 
 // "/a//b/" -> "a", "", "b": ignores one trailing slash, but keeps other empty segments.
 std::vector<std::string_view> split(std::string_view path) {
-  std::vector<std::string_view> out;
   if (path.starts_with('/')) path.remove_prefix(1);
   if (path.ends_with('/')) path.remove_suffix(1);
-  if (path.empty()) return out;
-  while (true) {
-    const size_t slash = path.find('/');
-    out.push_back(path.substr(0, slash));
-    if (slash == std::string_view::npos) return out;
-    path.remove_prefix(slash + 1);
-  }
+  return path.empty() ? std::vector<std::string_view>() : fields_of(path, '/');
 }
 
 }  // namespace

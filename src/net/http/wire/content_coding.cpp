@@ -163,9 +163,7 @@ std::string_view accepted_codings() {
 ContentDecoder::ContentDecoder(std::string_view codings, const DecodeLimits& limits)
     : limits_(limits) {
   while (!codings.empty()) {
-    const size_t comma = codings.find(',');
-    const std::string_view coding = trim(codings.substr(0, comma));
-    codings = comma == std::string_view::npos ? std::string_view() : codings.substr(comma + 1);
+    const std::string_view coding = trim(take_field(codings, ','));
     if (coding.empty() || iequals(coding, "identity") || iequals(coding, "none")) continue;
     std::unique_ptr<Layer> layer = make_layer(coding);
     if (!layer || layers_.size() == kCodingsMax) {

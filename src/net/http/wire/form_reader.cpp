@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/charset.hpp"
+#include "base/text.hpp"
 #include "drom/model/headers.hpp"
 #include "model/typed_body.hpp"
 #include "net/http/wire/http_text.hpp"
@@ -58,9 +59,7 @@ Result<Object> read_urlencoded(std::string_view content_type, std::string_view b
   Pairs pairs;
   while (!body.empty()) {
     if (pairs.size() == kFieldsMax) return bad("has too many fields");
-    const size_t end = std::min(body.find('&'), body.size());
-    const std::string_view pair = body.substr(0, end);
-    body.remove_prefix(std::min(end + 1, body.size()));
+    const std::string_view pair = take_field(body, '&');
     const size_t equals = std::min(pair.find('='), pair.size());
     std::optional<std::string> name = unescape_bytes(pair.substr(0, equals), true);
     std::optional<std::string> value =

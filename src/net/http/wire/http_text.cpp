@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
@@ -18,37 +19,9 @@ constexpr std::array<std::string_view, 7> kDays{"Thu", "Fri", "Sat", "Sun", "Mon
 constexpr std::array<std::string_view, 12> kMonths{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                                    "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
 
-bool is_escape(std::string_view text, size_t at) {
-  return text[at] == '%' && at + 2 < text.size() && hex_digit(text[at + 1]) >= 0 &&
-         hex_digit(text[at + 2]) >= 0;
-}
-
-std::string encode(std::string_view text, std::string_view kept, bool keep_escapes) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
-  std::string out;
-  out.reserve(text.size());
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    const bool plain = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                       kept.find(c) != std::string_view::npos ||
-                       (keep_escapes && is_escape(text, i));
-    if (plain) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += kHex[byte >> 4];
-    out += kHex[byte & 15];
-  }
-  return out;
-}
-
 // Cuts the next element off a comma separated list.
 std::string_view next_element(std::string_view& list) {
-  const size_t comma = list.find(',');
-  const std::string_view element = list.substr(0, comma);
-  list = comma == std::string_view::npos ? std::string_view() : list.substr(comma + 1);
+  const std::string_view element = take_field(list, ',');
   return trim(element);
 }
 
@@ -179,8 +152,9 @@ std::optional<std::string> unescape_bytes(std::string_view text, bool plus_is_sp
   for (size_t i = 0; i < text.size(); ++i) {
     char c = text[i];
     if (c == '%') {
-      if (!is_escape(text, i)) return std::nullopt;
-      c = static_cast<char>(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2]));
+      const int byte = percent_byte(text, i);
+      if (byte < 0) return std::nullopt;
+      c = static_cast<char>(byte);
       i += 2;
     } else if (c == '+' && plus_is_space) {
       c = ' ';
@@ -202,9 +176,19 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
   return out;
 }
 
-std::string encode_query(std::string_view text) { return encode(text, "-._~/:@!$'()*,;?", false); }
+std::string encode_query(std::string_view text) { return percent_encode(text, "-._~/:@!$'()*,;?"); }
 
-std::string encode_path(std::string_view text) { return encode(text, "-._~/:@!$'()*,;&=+", true); }
+std::string encode_path(std::string_view text) {
+  constexpr std::string_view kKept = "-._~/:@!$'()*,;&=+";
+  std::string out;
+  for (size_t at = 0; at < text.size();) {
+    const size_t mark = std::min(text.find('%', at), text.size());
+    out += percent_encode(text.substr(at, mark - at), kKept);
+    if (mark < text.size()) out += percent_byte(text, mark) < 0 ? "%25" : "%";
+    at = mark + 1;
+  }
+  return out;
+}
 
 bool media_type_matches(std::string_view types, std::string_view content_type) {
   const std::string_view type = without_parameters(content_type);

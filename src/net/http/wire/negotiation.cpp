@@ -8,12 +8,7 @@
 namespace drom::http {
 namespace {
 
-std::string_view cut(std::string_view& list, char mark) {
-  const size_t at = list.find(mark);
-  const std::string_view part = list.substr(0, at);
-  list = at == std::string_view::npos ? std::string_view() : list.substr(at + 1);
-  return trim(part);
-}
+std::string_view cut(std::string_view& list, char mark) { return trim(take_field(list, mark)); }
 
 // In thousandths. An invalid q value does not invalidate the range.
 int quality(std::string_view parameters) {

@@ -20,8 +20,6 @@ bool is_control(char c) {
   return (byte < 0x20 && c != '\t' && c != '\r' && c != '\n') || byte == 0x7f;
 }
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 enum class Known : uint8_t {
   other,
   host,

@@ -7,10 +7,10 @@
 namespace drom::conformance {
 namespace {
 
-class ConductTest : public ConnectorTest {};
+class SemanticsTest : public ConnectorTest {};
 
 // Two deliveries of one event, then another event, all of one key. The route fails at first.
-TEST_P(ConductTest, RedeliversAndNamesMessagesAsItsModel) {
+TEST_P(SemanticsTest, RedeliversAndNamesMessagesAsItsModel) {
   Running running(*connector_, queue_);
   BuildContext& context = running.engine().context();
   const auto semantics_of = [&](const std::string& uri) {
@@ -19,8 +19,7 @@ TEST_P(ConductTest, RedeliversAndNamesMessagesAsItsModel) {
   };
   const ComponentInfo& component = *context.registry().component_of(connector_->source(queue_));
   const std::optional<DeliverySemantics> source = semantics_of(connector_->source(queue_));
-  ASSERT_EQ(source.has_value(), !component.stays_in_process() &&
-                                    !context.registry().find<LocalComponent>(component.scheme));
+  ASSERT_EQ(source.has_value(), !component.stays_in_process() && !component.local);
   if (!source) return;  // a proof runs the real one
   const bool calls = source->source == DeliverySemantics::Source::caller;
   EXPECT_EQ(source->source == DeliverySemantics::Source::redelivers, connector_->features().keeps);
@@ -78,7 +77,7 @@ TEST_P(ConductTest, RedeliversAndNamesMessagesAsItsModel) {
   EXPECT_EQ(deliveries.size(), named_by_sender ? 2U : expected.size());
 }
 
-INSTANTIATE_TEST_SUITE_P(All, ConductTest, ::testing::ValuesIn(names(&Features::again, false)),
+INSTANTIATE_TEST_SUITE_P(All, SemanticsTest, ::testing::ValuesIn(names(&Features::again, false)),
                          name_of);
 
 }  // namespace
