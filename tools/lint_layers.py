@@ -80,7 +80,8 @@ def check_step_names(path: str, text: str, steps: set[str]) -> Iterator[tuple[in
         return
     for literal in LITERAL.finditer(text):
         compared = re.search(r"(?:\.|->)name [=!]= $", text[max(literal.start() - 12, 0):literal.start()])
-        if literal[0].startswith('"') and literal[0][1:-1] in steps and (layer in ("engine", "spi") or compared or not literal[0].islower()):
+        counts = layer in ("engine", "spi") or compared or not literal[0].islower()
+        if counts and literal[0].startswith('"') and literal[0][1:-1] in steps:
             yield (line_of(text, literal.start()), "plugin-name",
                    f"{layer} names a step ({literal[0]}): ask StepTraits or the route graph")
 

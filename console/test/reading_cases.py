@@ -40,7 +40,7 @@ class Reading(DeskCase):
         self.page.get_by_role("searchbox").fill("2004")
         self.page.keyboard.press("Enter")
         expect(self.page.get_by_role("heading", level=1)).to_have_text("T-2004")
-        expect(self.page.get_by_role("status")).to_contain_text("outbox parcels")
+        expect(self.card("Where it is stored")).to_contain_text("parcels")
 
     def test_no_page_of_a_booking_has_an_internal_name(self):
         self.start(BOOKING)

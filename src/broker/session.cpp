@@ -164,7 +164,9 @@ void Session::pace(size_t asked) {
 
 void Session::fail(Error error) {
   if (failure_ || (stopped_ && error.kind == ErrorKind::cancelled)) return;
-  error.kind = ErrorKind::not_connected;
+  // A pushing source reports what no new connection would mend as config.
+  if (!parts_.features.own_flow || error.kind != ErrorKind::config)
+    error.kind = ErrorKind::not_connected;
   failure_ = std::move(error);
   state_.lag.reset();
   changed_->ring();

@@ -21,7 +21,7 @@ std::vector<bool> places_without_spans(const std::deque<StepPlace>& places) {
   for (const StepPlace& place : places) {
     const bool decided = place.traits.role == StepRole::saga_decision;
     if (decided) out[place.index] = true;
-    if (!decided && !(place.apart && place.traits.role == StepRole::saga_step)) continue;
+    if (!decided && (!place.apart || place.traits.role != StepRole::saga_step)) continue;
     for (const StepPlace* up = place.parent; up && up->traits.role != StepRole::saga;
          up = up->parent)
       out[up->index] = true;

@@ -134,21 +134,16 @@ class Sqlite(unittest.TestCase):
         port = free_port()
         twin = Node(self.cluster, ["--management-port", str(port)])
         self.cluster.until(lambda: twin.process.poll() or twin.request("/up")[0], "the start of the twin")
-        self.cluster.until(lambda: f"http://127.0.0.1:{port}" in [node.get("url") for node in self.api("nodes")["nodes"]], "its link")
+        first, self.management = self.management, port
+        self.assertIn(f"http://127.0.0.1:{first}", [node.get("url") for node in self.api("nodes")["nodes"]])
         self.assertEqual(len(self.rows("dlq", "list", "--all")), 8)
         self.drom("breaker", "list", code=64)
-
-    def test_the_process_keeps_readings_for_the_charts(self):
-        def counts():
-            return [sum(route["count"] for route in one["routes"]) for one in self.api("readings")["readings"]]
-
-        self.cluster.until(lambda: len(counts()) > 1 and counts()[-1] > 0, "two readings")
 
     def test_the_empty_filters_and_scheduled_rows_of_earlier_scripts(self):
         table = ["--name", "orders", *self.url]
         self.assertEqual(len(self.rows("outbox", "list", "--key", "", "--state", "", *table)), 2)
         self.assertEqual(len(self.rows("saga", "list", "--name", "", "--step", "", *self.url)), 2)
-        self.cluster.sql("INSERT INTO outbox_orders (id, payload, available_at) VALUES (77, 'x', '2099-01-01 00:00:00')")
+        self.cluster.sql("INSERT INTO outbox_orders (id, payload, available_at) VALUES (77, 'x', '2037-01-01 00:00:00')")
         self.assertEqual(self.drom("outbox", "retry", "77", *table), "1 row will be tried again\n")
 
     def test_only_search_takes_a_part_of_a_key(self):

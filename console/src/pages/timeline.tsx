@@ -62,7 +62,7 @@ function NoHistory({ params }: { params: Params }) {
   if (history.on)
     return (
       <Empty title="Nothing is recorded under this name">
-        A key, an event id or a trace id must match exactly. Old records are removed by age and size.
+        An event id or a trace id must match exactly. Old records are removed by age and size.
       </Empty>
     );
   return (

@@ -250,6 +250,7 @@ class Work(Case):
         self.assertIn(("ada (token from 127.0.0.1)", "a typo"), [(event["actor"], event["detail"]) for event in detail["events"]])
         self.checked("jobs", id=job["id"])
         self.assertEqual(len(self.checked("jobs")["jobs"]), 3)
+        self.until(lambda: any(route["count"] for one in self.checked("readings")["readings"] for route in one["routes"]))
         (node,) = self.checked("nodes")["nodes"]
         self.assertEqual((node["pid"], node["host"], node["holds"]), (self.process.pid, os.uname().nodename, ["outbox_orders"]))
         (breaker,) = self.checked("breakers")["breakers"]

@@ -1,6 +1,9 @@
 #include "app/cli/upgrade_hints.hpp"
 
-#include <algorithm>
+#include <cstdio>
+
+#include "dsl/yaml_reader.hpp"
+#include "rt/files/text_file.hpp"
 
 namespace drom::cli {
 namespace {
@@ -9,7 +12,7 @@ namespace {
 struct ReleaseChange {
   std::string_view until;  // the last release without it
   std::string_view has, and_has, lacks, inside;
-  std::string_view advice;
+  const char* advice;
 };
 
 constexpr ReleaseChange kReleaseChanges[] = {
@@ -63,32 +66,33 @@ bool has_any(std::string_view text, std::string_view pattern) {
          (bar != std::string_view::npos && has_any(text, pattern.substr(bar + 1)));
 }
 
-void add_hints(const StepSpec& step, std::string_view release, const std::string& outer,
-               std::vector<std::string>& out) {
+void print_hints(const StepSpec& step, std::string_view release, const std::string& outer) {
   const std::string text = written(step);
   for (const ReleaseChange& one : kReleaseChanges)
     if (release <= one.until && has_any(text, one.has) && has_any(text, one.and_has) &&
         (one.lacks.empty() || !has_any(text, one.lacks)) && has_any(outer, one.inside))
-      out.push_back(step.where.text() + ": " + step.name + ": " + std::string(one.advice));
+      std::printf("%s: %s: %s\n", step.where.text().c_str(), step.name.c_str(), one.advice);
   std::string around = outer + "<" + step.name + ">";
   for (const auto* const children : {&step.clauses, &step.steps})
     for (const StepSpec& child : *children) {
-      add_hints(child, release, around, out);
+      print_hints(child, release, around);
       if (child.name == "transacted" && !child.has_steps) around += "<transacted>";
     }
 }
 
 }  // namespace
 
-std::vector<std::string> upgrade_hints(const ContextSpec& spec, std::string_view release) {
-  std::vector<std::string> out;
-  for (const RouteSpec& route : spec.routes) {
-    StepSpec whole = route.from;
-    whole.steps = route.steps;
-    add_hints(whole, release, "", out);
+void print_upgrade_hints(const std::vector<std::string>& files, const Registry& registry,
+                         std::string_view release) {
+  ContextSpec spec;
+  Diagnostics reported;
+  for (const std::string& file : files)
+    read_yaml(file::read_text(file).value_or(""), file, registry, spec, reported);
+  for (RouteSpec& route : spec.routes) {
+    route.from.steps = std::move(route.steps);
+    print_hints(route.from, release, "");
   }
-  for (const StepSpec& handler : spec.on_exceptions) add_hints(handler, release, "", out);
-  return out;
+  for (const StepSpec& handler : spec.on_exceptions) print_hints(handler, release, "");
 }
 
 }  // namespace drom::cli

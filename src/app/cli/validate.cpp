@@ -5,9 +5,7 @@
 #include "app/cli/common.hpp"
 #include "app/cli/upgrade_hints.hpp"
 #include "app/summary.hpp"
-#include "dsl/yaml_reader.hpp"
 #include "engine/catalog/catalog_names.hpp"
-#include "rt/files/text_file.hpp"
 
 namespace drom::cli {
 namespace {
@@ -52,15 +50,6 @@ void survey(const std::vector<std::string>& files, const Inputs& inputs, Summary
   summary.add(files, app.engine().diagnostics());
 }
 
-void print_upgrade_hints(const Inputs& inputs, App& app, const std::string& release) {
-  for (const std::string& file : inputs.files) {
-    ContextSpec spec;
-    Diagnostics reported;
-    read_yaml(file::read_text(file).value_or(""), file, app.registry(), spec, reported);
-    for (const std::string& hint : upgrade_hints(spec, release)) std::puts(hint.c_str());
-  }
-}
-
 int validate(const ValidateOptions& options) {
   Inputs inputs;
   int exit_code = read_inputs(options.files, inputs);
@@ -81,7 +70,7 @@ int validate(const ValidateOptions& options) {
     for (const RoutePlacement& route : app->engine().placement())
       std::printf("%s\n", route.text().c_str());
   if (loaded && !options.upgrade_from.empty())
-    print_upgrade_hints(inputs, *app, options.upgrade_from);
+    print_upgrade_hints(inputs.files, app->registry(), options.upgrade_from);
   const bool folder = std::ranges::any_of(options.files.files, [](const std::string& name) {
     std::error_code ignored;
     return std::filesystem::is_directory(name, ignored);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/value_wire.hpp"
 #include "drom/base/json.hpp"
 #include "model/header_nature.hpp"
 #include "net/http/wire/header_rules.hpp"
@@ -61,6 +60,15 @@ Result<std::string> encode_one(const Value& body, const protobuf::Messages& type
                  "make it a map of the fields, with setBody or unmarshal");
   if (Result<Value> tree = type.read(body.raw(), limits); !tree) return with_hint(tree.error());
   return std::string(body.raw());
+}
+
+size_t memory_of(const Value& value) {
+  size_t out = sizeof value + value.raw().size();
+  if (const List* const list = value.as_list())
+    for (const Value& item : *list) out += memory_of(item);
+  if (const Object* const object = value.as_object())
+    for (const auto& [name, item] : *object) out += sizeof(std::string) + memory_of(item);
+  return out;
 }
 
 bool is_of_the_protocol(std::string_view name) {
@@ -145,7 +153,7 @@ Result<Value> decode_list(Encoded messages, const protobuf::Messages& type,
   for (std::string& message : messages) {
     Result<Value> item = decode_body(std::move(message), type, options);
     if (!item) return item;
-    memory += footprint(*item);
+    memory += memory_of(*item);
     if (memory > options.buffer_max)
       return Error(ErrorKind::data, "the messages need too much memory", "option maxBufferSize");
     out.push_back(std::move(*item));

@@ -1,5 +1,6 @@
 // What `drom doctor` checks of an outbox: its tables with their rights, and in CDC mode the server,
 // the publication and the slot.
+#include "config/suggest.hpp"
 #include "connectors/outbox/options.hpp"
 #include "outbox/operate/admin.hpp"
 #include "outbox/relay/standby_wait.hpp"
@@ -152,6 +153,8 @@ async<> check_standbys(sql::Database& database, int64_t wanted, Findings& out) {
 
 // Finds a name that the writer and the route spell differently.
 async<> check_unread(sql::Database& database, const RelayModes& ours, Findings& out) {
+  // Of an embedded database the checks see only the tables, not their rows.
+  const bool has_rows = !sql::Syntax::of(database.dialect()).embedded;
   const auto names = co_await sql::table_suffixes(database, "outbox_");
   if (!names) co_return;
   for (const std::string& name : *names) {
@@ -161,11 +164,18 @@ async<> check_unread(sql::Database& database, const RelayModes& ours, Findings& 
       return (table + "_").starts_with(one.first.second + "_");
     };
     if (std::ranges::any_of(ours, is_ours)) continue;
-    const Result<Backlog> waiting = co_await backlog(database, own_shape(table));
-    if (!waiting || waiting->due == 0) continue;
-    const Result<bool> read = co_await has_relay(database, table);
+    Result<bool> read = std::ranges::none_of(ours, [&](const auto& one) {
+      return near_candidate(table, {one.first.second}) != nullptr;
+    });
+    if (has_rows) {
+      const Result<Backlog> waiting = co_await backlog(database, own_shape(table));
+      if (!waiting || waiting->due == 0) continue;
+      read = co_await has_relay(database, table);
+    }
     if (read && !*read)
-      out.warning(ailment::kSetting, "events wait in " + table + ", and no relay reads that table",
+      out.warning(ailment::kSetting,
+                  (has_rows ? "events wait in " : "the database also has ") + table +
+                      ", which no relay reads",
                   "check the name after outbox: against the table that the application writes");
   }
 }

@@ -137,14 +137,11 @@ class Sqlite(Case):
         (self.folder / "data/shop?.db").write_text("no database" * 100)
         self.assertIn("its server cannot be used", self.examine(self.routes("SELECT 1")).expect("not a database").unchecked)
 
-    def test_events_that_wait_in_a_table_of_a_similar_name(self):
+    def test_an_outbox_of_a_similar_name(self):
         file = self.folder / "shop.db"
-        subprocess.run([PROGRAM, "outbox", "init", "--name", "order", "--url", file, "--apply"], check=True, capture_output=True)
-        routes = [bean("drom.sqlite", file=str(file)), reading("outbox:orders")]
-        self.examine(routes).expect()
-        with closing(sqlite3.connect(file)) as database, database:
-            database.execute("INSERT INTO outbox_order (payload) VALUES ('x')")
-        self.examine(routes).expect("^warning.*events wait in outbox_order, and no relay reads")
+        for name in ("order", "payments"):
+            subprocess.run([PROGRAM, "outbox", "init", "--name", name, "--url", file, "--apply"], check=True, capture_output=True)
+        self.examine([bean("drom.sqlite", file=str(file)), reading("outbox:orders")]).expect("^warning.*outbox_order, which no relay")
 
     def test_beside_its_own_service(self):
         self.examine(self.routes()).expect()
@@ -221,6 +218,14 @@ class Server:
         report = self.examine([source, sending(*("sql:" + text for text in statements))]).expect("E0703.*itme", "E0703.*nowhere")
         self.assertIn("soon VALUES (:#a): it needs what the start creates", report.unchecked)
         self.assertEqual((self.admin("SELECT item FROM orders"), self.admin(self.tables)), ("tea", "orders"))
+
+    def test_events_that_wait_in_an_outbox_that_nothing_reads(self):
+        url = self.source(user=self.owner)["beans"][0]["properties"]["url"]
+        subprocess.run([PROGRAM, "outbox", "init", "--name", "order", "--url", url, "--apply"], check=True, capture_output=True)
+        routes = [self.source(user=self.owner), reading("outbox:orders")]
+        self.examine(routes).expect()
+        self.admin("INSERT INTO outbox_order (payload) VALUES ('x')")
+        self.examine(routes).expect("^warning.*events wait in outbox_order, which no relay reads")
 
     def test_a_refused_login_is_one_error(self):
         report = self.examine([self.source(user="nobody", password="hunter2"), *self.service_routes()[1:]]).expect(r"E0702.*nobody")

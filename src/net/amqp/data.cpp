@@ -3,6 +3,7 @@
 #include <bit>
 #include <set>
 
+#include "base/hex.hpp"
 #include "base/utf8.hpp"
 #include "base/widened.hpp"
 
@@ -167,13 +168,9 @@ struct Reader {
 };
 
 std::string uuid_text(std::string_view raw) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string out;
-  for (size_t i = 0; i < raw.size(); ++i) {
-    if (i == 4 || i == 6 || i == 8 || i == 10) out += '-';
-    out += kDigits[static_cast<unsigned char>(raw[i]) / 16];
-    out += kDigits[static_cast<unsigned char>(raw[i]) % 16];
-  }
+  std::string out = to_hex(raw);
+  for (const size_t at : {20U, 16U, 12U, 8U})
+    if (at < out.size()) out.insert(at, "-");
   return out;
 }
 
