@@ -1,6 +1,7 @@
 """Runs `drom` against a mock peer. The program is the first argument of the test."""
 
 import json
+import os
 import ssl
 import subprocess
 import sys
@@ -43,6 +44,13 @@ class PeerCase(unittest.TestCase):
         self.peer = peer.start(tls=tls)
         self.addCleanup(peer.stop)
         self.addCleanup(lambda: self.assertEqual(peer.violations, []))
+
+    def fetch(self, script: str, packages: str) -> str:
+        """The folder of a foreign client, from this script of tests/support."""
+        done = subprocess.run([Path(__file__).parents[2] / "support" / script, packages], capture_output=True, text=True)
+        if done.returncode != 0:
+            (self.fail if os.environ.get("DROM_CI") else self.skipTest)(f"{script} cannot fetch {packages}: {done.stderr}")
+        return done.stdout.strip()
 
     def certificate(self):
         """The context of a server, and the file that a client must trust."""

@@ -30,6 +30,8 @@ def encode(value):
     kind = type(value)
     if value is None:
         return b"\x40"
+    if kind is bool:  # Microsoft's JavaScript client reads the wider form as a number
+        return b"\x41" if value else b"\x42"
     if kind in WIDEST:
         return WIDEST[kind][0] + struct.pack(WIDEST[kind][1], value)
     if kind is Described:

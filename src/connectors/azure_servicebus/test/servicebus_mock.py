@@ -328,7 +328,10 @@ class ServiceBus(Server):
         assert state.code != MODIFIED or not fields[1], "undeliverable-here defers a message"
         why = padded(fields[0].value) if state.code == REJECTED and fields[0] else [None]
         dead = why[0] == "com.microsoft:dead-letter"
-        message = self.unlock(uuid.UUID(bytes_le=tag), state.code in (MODIFIED, REJECTED) and not dead)
+        token = uuid.UUID(bytes_le=tag)
+        if state.code == MODIFIED and fields[2]:
+            self.locked(token).application = self.locked(token).application | {str(name): value for name, value in fields[2].items()}
+        message = self.unlock(token, state.code in (MODIFIED, REJECTED) and not dead)
         if state.code == ACCEPTED:
             self.remove(message)
         elif dead:
@@ -338,11 +341,12 @@ class ServiceBus(Server):
     # Requests to $cbs and $management
 
     def request(self, link, request):
+        """The reply goes to the link with the target reply-to. A link without a target address is known by its name."""
         assert request.id is not None, "a request needs a message-id"
         (back,) = [
             one for one in link.connection.links()
             if one.consumes and one.path == link.path
-            and (one.target.value[0] == request.reply_to if request.reply_to else one.session is link.session)
+            and ((padded(one.target.value)[0] or one.name) == request.reply_to if request.reply_to else one.session is link.session)
         ]  # fmt: skip
         assert type(request.application.get("com.microsoft:server-timeout", UInt())) is UInt
         operation = request.application["operation"]

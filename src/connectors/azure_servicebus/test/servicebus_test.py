@@ -8,6 +8,7 @@ import subprocess
 import sys
 import urllib.parse
 import uuid
+from pathlib import Path
 from unittest import mock
 
 from amqp_peer.case import GATE, TRACE, PeerCase, body, main, route, throw, when
@@ -394,6 +395,24 @@ class Receiving(Case):
         self.until(self.out.all)
         self.assertEqual((self.page("/health/ready")[0], self.drom.terminate()), (200, 0))
         self.assertNotIn("Z warn", self.drom.log())
+
+
+class JavaScript(Case):
+    def test_microsofts_client_agrees_with_the_mock_and_the_connector(self) -> None:
+        here = Path(__file__).parent
+        modules = self.fetch("node_modules.sh", str(here / "package-lock.json"))
+        for name in "q", "in", "out", "lists", "items":
+            self.peer.queue(name, sessions=name in ("in", "out"))
+        kept = {name: f"${{header[amqp.servicebus.{name}]}}" for name in ("subject", "replyTo", "replyToSessionId", "timeToLive")}
+        message_id = "${header.CamelAzureServiceBusMessageId}"
+        no_list = when("${body} contains 'no list'", throw("com.shop.Invalid", "${body}"))
+        self.start(
+            route(self.at("in", sessionEnabled=True), self.to(sessionEnabled=True, messageId="re-" + message_id, **kept)),
+            route(self.at("lists", enableDeadLettering=True), no_list, JSON, self.to("items", messageId=message_id)),
+        )
+        command = ["node", here / "microsoft_client.js", self.peer.connection_string()]
+        subprocess.run(command, env=os.environ | {"NODE_PATH": modules}, check=True, timeout=240)
+        self.until(lambda: not any(one.messages or one.scheduled for one in self.peer.entities.values()))
 
 
 class Access(Case):
