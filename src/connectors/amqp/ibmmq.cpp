@@ -88,7 +88,7 @@ ConfigSpec ibmmq_spec() {
   spec.syntax = "ibmmq:[queue:|topic:]destinationName";
   spec.options.push_back(option(
       "messageAnnotations", OptionType::boolean,
-      "Whether sent messages name their JMS type in annotations, which a queue manager can refuse.",
+      "Whether sent messages name their JMS type in annotations. The channel does not pass them on to AMQP clients.",
       "false"));
   spec.options.push_back(option(
       "targetClient", OptionType::text,

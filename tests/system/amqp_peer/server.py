@@ -184,10 +184,12 @@ class Connection(asyncio.Protocol):
         elif code == OPEN:
             self.container, self.hostname = fields[:2]
             self.frame_max, self.idle_s = min(fields[2] or FRAME_MAX, FRAME_MAX), (fields[4] or 0) / 1000
-            self.frame(OPEN, ["mock", None, UInt(FRAME_MAX), UShort(4999), UInt(120000), *[None] * 4, self.server.properties])
+            self.product, self.sessions_max = (fields[9] or {}).get("product"), 5000
+            offered = Array(map(Symbol, self.server.capabilities)) or None
+            self.frame(OPEN, ["mock", None, UInt(FRAME_MAX), UShort(4999), UInt(120000), None, None, offered, None, self.server.properties])
             self.server.opened(self)
         elif code == BEGIN:
-            assert len(self.sessions) < self.server.sessions_max, "too many sessions on one connection"
+            assert len(self.sessions) < self.sessions_max, "too many sessions on one connection"
             self.sessions[channel] = Session(channel, fields)
             self.frame(BEGIN, [UShort(channel), UInt(0), WINDOW, WINDOW, UInt(255)], channel)
         elif code == ATTACH:
@@ -251,8 +253,7 @@ class Server:
     """Runs in a thread of its own. A test changes it through `call`, or by single assignments."""
 
     mechanisms = ("PLAIN", "ANONYMOUS")
-    sessions_max = 5000
-    properties = None  # of the OPEN frame
+    capabilities, properties = (), None  # of the OPEN frame
 
     def __init__(self):
         self.connections, self.violations = [], []

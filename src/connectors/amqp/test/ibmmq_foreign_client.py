@@ -40,7 +40,7 @@ class ForeignClient(unittest.TestCase):
         self.assertRaises(SendException, sender.send, Message("a", id=uuid.uuid4()))
         self.assertRaises(SendException, sender.send, Message("a", annotations={symbol("x-opt-a"): 1}))
         self.assertRaisesRegex(LinkDetached, "not-found", connection.create_sender, "R", name="R", options=Queue())
-        self.assertRaisesRegex(LinkDetached, "Transactions", connection.create_sender, "T", options=Coordinator())
+        self.assertRaisesRegex(LinkDetached, "AMQXR0025E", connection.create_sender, "T", options=Coordinator())
         connection.conn.session().open()
         self.assertRaisesRegex(ConnectionClosed, "sessions", connection.wait, lambda: False)
 
@@ -56,7 +56,7 @@ class ForeignClient(unittest.TestCase):
         third = self.connect()
         receiver = third.create_receiver("Q", name="Q", options=Queue())
         message = receiver.receive()
-        self.assertEqual((message.body, message.properties, message.delivery_count), ("a" * 100_000, {"n": 1}, 1))
+        self.assertEqual((message.body, message.properties, message.delivery_count), ("a" * 100_000, {"n": 1}, 0))
         receiver.accept()
         third.close()
         self.assertEqual(self.manager.texts("Q"), [])

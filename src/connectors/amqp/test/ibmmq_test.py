@@ -32,6 +32,32 @@ class IbmMq(PeerCase):
             self.skipTest("python3-qpid-proton is missing")
         self.assertEqual(done.returncode, 0, done.stderr)
 
+    def test_qpid_jms_agrees_with_the_mock_and_the_connector(self) -> None:
+        jars = self.fetch("maven_jars.sh", "org.apache.qpid:qpid-jms-client:2.6.1")
+        self.peer.queues["SPORT"] = {}
+        seen = {"setHeader": {"name": "seen", "simple": "${header.JMSPriority} ${header.JMSXGroupID}"}}
+        ask = {"to": {**self.at("OUT", requestTimeout="5m"), "pattern": "InOut"}}
+        self.start(
+            route(self.at(), seen),
+            route("timer:t?repeatCount=1&delay=0", body("ping"), ask, self.to("topic:news")),
+            route(self.at("topic:sport"), self.to("SPORT")),
+        )
+        self.until(lambda: any(link.topic == "sport" for link in self.peer.call(self.peer.links)))
+        java = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", jars + "/*", Path(__file__).with_name("IbmMqPeer.java")]
+        said = subprocess.check_output([*java, f"amqp://127.0.0.1:{self.peer.port}"], text=True, timeout=240)
+        self.assertIn("only outcome", self.peer.violations.pop())
+        self.until(lambda: self.peer.texts("SPORT") == ["goal"] and not self.peer.texts("BACKOUT"))
+        self.assertIn("share:s:news", self.peer.queues)  # as the connector names a shared subscription
+        bodies = "Text hello", "Bytes [65, -1]", "Object {n=-7}", "Object [1099511627776]"
+        self.assertEqual(said.splitlines(), [
+            *(f"reply: [{one}, true, kind, 7 g]" for one in bodies),
+            "topic: [Text re Text ping]",
+            "selector: [amqp:not-implemented]",
+            "delay: [Remote does not support delayed message delivery]",
+            "transaction: [amqp:not-found]",
+            *["delivery: [Text kept, false]"] * 2,
+        ])  # fmt: skip
+
     def test_the_quickstart_ships_each_order_once(self):
         self.carry_quickstart(self.at(), self.at(), lambda: self.peer.texts("IN"))
         self.assertEqual(set(self.peer.logins), {"PLAIN"})
@@ -112,8 +138,6 @@ class IbmMq(PeerCase):
         self.serve(QueueManager("IN"), context)
         queue = self.at(useSsl=True, trustStoreLocation=authority, messageAnnotations=True)
         self.start(route("platform-http:/ask", {"to": queue}), route(queue, body("re ${body}")))
-        self.assertNotEqual(self.post("/ask", "a")[0], 200)
-        self.peer.annotations = True
         self.assertEqual(self.post("/ask", "b"), (200, "re b"))
 
     def test_private_and_shared_subscriptions(self):
