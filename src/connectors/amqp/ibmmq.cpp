@@ -32,7 +32,7 @@ PeerTraits channel_traits(bool annotations) {
   PeerTraits out;
   out.name = "IBM MQ";
   out.released = out.modified = out.rejected = out.keeps_rejected = out.transactions = false;
-  out.selectors = out.delays = out.typed_ids = out.amqp_types = false;
+  out.selectors = out.delays = out.typed_ids = out.amqp_types = out.keeps_annotations = false;
   out.native_id_bytes = kCorrelIdBytes;
   out.annotations = annotations;
   out.names_links = true;

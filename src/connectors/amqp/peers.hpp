@@ -41,6 +41,7 @@ struct PeerTraits {
   bool delays = true;
   bool temporary_queues = true;
   bool annotations = true;
+  bool keeps_annotations = true;
   bool typed_ids = true;        // a correlation id can be a uuid or a number
   bool amqp_types = true;       // false: a property has one of the types of JMS
   bool one_session = true;      // false: each link has its own, because errors end the session

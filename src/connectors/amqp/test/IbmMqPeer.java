@@ -29,6 +29,7 @@ public class IbmMqPeer {
   static void askRoute(JMSContext jms) throws JMSException {
     var bytes = jms.createBytesMessage();
     bytes.writeBytes(new byte[] {65, -1});
+    bytes.setStringProperty("Content_HYPHEN_Type", "text/plain");
     var map = jms.createMapMessage();
     map.setShort("n", (short) -7);
     var stream = jms.createStreamMessage();
