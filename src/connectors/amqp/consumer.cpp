@@ -36,6 +36,13 @@ int64_t fingerprint_of(std::string_view bytes) {
   return message_number(text);
 }
 
+// As in Qpid JMS, a time to live alone gives a JMSExpiration. IBM MQ's largest means none.
+void derive_expiry(amqp::WireMessage& wire, WallTime arrived) {
+  if (wire.expiry_time > 0 || wire.ttl_ms == 0 || wire.ttl_ms == UINT32_MAX) return;
+  wire.expiry_time =
+      std::chrono::floor<milliseconds>(arrived.time_since_epoch()).count() + wire.ttl_ms;
+}
+
 // An unsettled message, kept where the route cannot change it. Its key is its group.
 struct Held final : broker::Delivery {
   amqp::Delivery arrived;
@@ -139,6 +146,7 @@ class LinkSubscription final : public broker::Subscription {
         held.decoded ? std::move(*held.decoded) : amqp::decode_message(held.arrived.bytes);
     held.decoded.reset();
     if (wire) wire->delivery_count += static_cast<uint32_t>(held.failures);
+    if (wire) derive_expiry(*wire, held.arrived.arrived);
     Result<Message> message =
         wire ? from_wire(*wire, options_.destination.name, options_.mapping) : wire.error();
     exchange.sequence = held.key;

@@ -205,6 +205,15 @@ class IbmMq(PeerCase):
         sent = next(iter(self.peer.queues["OUT"].values())).application
         self.assertEqual({name: type(value) for name, value in sent.items()}, {"n": Short, "id": str})
 
+    def test_the_expiry_of_a_native_message_is_kept(self) -> None:
+        self.peer.put("IN", "brief", ttl=UInt(600_000))
+        self.peer.put("IN", "unlimited")
+        self.start(route(self.at(), self.to(preserveMessageQos=True)))
+        self.until(lambda: not self.peer.texts("IN"))
+        brief, unlimited = self.peer.queues["OUT"].values()
+        self.assertLessEqual(brief.ttl, 600_000)
+        self.assertIsNone(unlimited.expires)
+
     def test_refusals_show_in_the_health_page(self):
         self.start(route(self.at(password="wrong"), {"log": "got"}), route(self.at("MISSING"), {"log": "got"}))
         self.until(lambda: all(text in self.page("/health/ready")[1] for text in ("refused the login", "MQRC_UNKNOWN_OBJECT_NAME")))
