@@ -14,9 +14,10 @@ constexpr size_t kTopicBytesMax = 10'237;  // with the share name and the client
 constexpr uint16_t kNativePort = 1414;
 constexpr size_t kCorrelIdBytes = 24;
 
-bool is_name(const std::string& text, size_t size_max) {
-  return text.size() <= size_max && std::ranges::all_of(text, [](unsigned char c) {
-           return std::isalnum(c) != 0 || c == '%' || c == '/' || c == '.' || c == '_';
+bool is_name(const std::string& text, size_t size_max, std::string_view signs) {
+  return text.size() <= size_max && std::ranges::all_of(text, [signs](char c) {
+           return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+                  signs.find(c) != std::string_view::npos;
          });
 }
 
@@ -61,11 +62,13 @@ Result<void> check(const EndpointOptions& options) {
        "use the step `choice`, or a queue for each kind of message", LoadCause::unsupported},
       {options.destination.kind == Destination::Kind::temporary_topic, "has no temporary topics",
        "use temp-queue:"},
-      {options.destination.kind == Destination::Kind::queue && !is_name(name, kQueueNameMax),
+      {options.destination.kind == Destination::Kind::queue &&
+           !is_name(name, kQueueNameMax, "%/._"),
        "has no queue of such a name",
        "a name has up to 48 letters, digits and % / . _; write topic:NAME for a topic"},
-      {!is_name(client, kClientIdMax), "refuses this clientId",
-       "write up to 256 letters, digits and % / . _"},
+      // IBM's pages list neither colon nor hyphen, but the default id of Qpid JMS has both.
+      {!is_name(client, kClientIdMax, "%/._:-"), "refuses this clientId",
+       "write up to 256 letters, digits and % / . _ : -"},
       {subscription.name.find(':') != std::string::npos, "refuses this subscriptionName",
        "write it without a colon"},
       {name.size() + subscription.name.size() + client.size() > kTopicBytesMax,

@@ -154,7 +154,7 @@ class IbmMq(PeerCase):
 
     def test_durable_subscriptions_collect_while_the_program_is_away(self):
         shared = {"subscriptionShared": True, "subscriptionDurable": True, "subscriptionName": "s"}
-        routes = [route(self.at("topic:news", clientId="c", durableSubscriptionName="d"), body("own ${body}"), self.to()),
+        routes = [route(self.at("topic:news", clientId="ID:shop-1", durableSubscriptionName="d"), body("own ${body}"), self.to()),
                   route(self.at("topic:news", **shared), body("shared ${body}"), self.to())]
         self.start(*routes)
         self.until(lambda: len(self.peer.durable) == 2)
@@ -227,7 +227,7 @@ class IbmMq(PeerCase):
             "`choice`": self.at(selector="a = 1"),
             "set clientId": self.at("topic:t", durableSubscriptionName="s"),
             "48 letters": self.at("my-queue"),
-            "256 letters": self.at(clientId="my-id"),
+            "256 letters": self.at(clientId="my id"),
             "remote queue": self.at("queue://QM2/IN"),
             "CHLTYPE(AMQP)": self.at(channel="DEV.APP.SVRCONN"),
             "give host and port": "ibmmq:IN",
