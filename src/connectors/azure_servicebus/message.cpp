@@ -214,8 +214,9 @@ Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope
                     "leave it out: a session chooses the partition");
     wire.annotations.add(Data::symbol(kPartitionKey), Data::string(out.partition));
   }
+  const Value* const received = headers.find("amqp.servicebus.correlationId");  // can be a number
   const std::string correlation =
-      settings.text("correlationId", headers.text("amqp.servicebus.correlationId"));
+      settings.text("correlationId", received ? received->to_text() : "");
   if (!correlation.empty()) wire.correlation_id = Data::string(correlation);
   wire.subject = settings.text("subject");
   wire.reply_to = settings.text("replyTo");

@@ -46,9 +46,11 @@ async function refusals() {
 
 async function throughTheConnector() {
   const applicationProperties = { text: "é", small: 7, negative: -7, large: 2 ** 40, part: 1.5, flag: true, at: new Date(5), none: null };
-  const fields = { sessionId: "k", correlationId: "c", subject: "s", replyTo: "r", replyToSessionId: "rs", timeToLive: 600_000 };
+  const fields = { sessionId: "k", correlationId: "7", subject: "s", replyTo: "r", replyToSessionId: "rs", timeToLive: 600_000 };
   const bodies = [{ a: [1] }, "text", Buffer.from([0, 255]), null];
-  await send("in", bodies.map((body, n) => ({ ...fields, body, messageId: `id${n}`, applicationProperties })));
+  const messages = bodies.map((body, n) => ({ ...fields, body, messageId: `id${n}`, applicationProperties }));
+  messages.at(-1).correlationId = 7;
+  await send("in", messages);
   const session = await client.acceptNextSession("out", { skipConvertingDate: true });
   assert.ok((await session.renewSessionLock()) > new Date());
   for (const [n, body] of bodies.entries()) {
