@@ -167,10 +167,12 @@ Result<void> write_body(const Value& body, MessageType type, std::string& conten
       out.body_kind = amqp::BodyKind::data;
       const bool ascii =
           std::ranges::all_of(content_type, [](unsigned char c) { return c < 0x80; });
-      // Without the annotation of its type, Qpid JMS decodes a body of a textual type as text. The
+      // Without the annotation of its type, Qpid JMS decodes a body of a textual type as UTF-8. The
       // type x-java would make a Java consumer deserialize the body.
-      const bool usable = typed.peer.keeps_annotations && ascii && !content_type.empty() &&
-                          !begins(content_type, "application/x-java");
+      const bool readable =
+          typed.peer.keeps_annotations || find_invalid_utf8(section.bytes) == std::string::npos;
+      const bool usable =
+          readable && ascii && !content_type.empty() && !begins(content_type, "application/x-java");
       out.content_type = usable ? content_type : kOctets;
       break;
     }

@@ -143,6 +143,7 @@ async<> Subscription::pump() {
 // Commit finished records first. librdkafka before 2.3 aborts the process when a member of a
 // cooperative group is destroyed between joining and its first assignment (its issue 4312).
 bool Subscription::may_leave() const {
+  if (leaving_) return true;  // cooperative() would wait for ever for a group that is just ending
   const bool must_commit = options_.commits && client_->is_joining() && window_.has_commits();
   if (must_commit && s_.clock.steady() < close_at_) return false;
   if (rd_kafka_version() >= 0x02030000 || seen_assignment_ || down_ || !cooperative()) return true;

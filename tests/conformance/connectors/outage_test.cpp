@@ -71,11 +71,12 @@ TEST_P(OutageTest, HonoursRetryAfter) {
   Running running(*connector_, queue_);
   Error later = answer(429);
   later.retry_after = seconds(30);
-  running.out().fail_next(1, later);
+  running.out().fail_when([](const Exchange&) { return true; }, later);
   send(running, "a1", "a");
   ASSERT_TRUE(running.until([&] { return running.out().attempts() > 0; })) << running.said();
   running.look_on();
-  EXPECT_EQ(running.out().attempts(), 1U);
+  // A new owner knows nothing of the wait, and is told so by the target.
+  EXPECT_LE(running.out().attempts(), connector_->features().rebalances ? kThreads : 1U);
 }
 
 // The target answers 500 to one message. Only the success of others shows that it is not down.

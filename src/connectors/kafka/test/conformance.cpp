@@ -42,7 +42,12 @@ class Kafka : public OnServer {
 class KafkaOnThreads final : public Kafka {
  public:
   Features features() const override {
-    return {.keeps = true, .again = true, .again_in_order = true, .retries = true, .spreads = true};
+    return {.keeps = true,
+            .again = true,
+            .again_in_order = true,
+            .retries = true,
+            .spreads = true,
+            .rebalances = true};
   }
   std::string source(const std::string& queue) const override {
     return Kafka::source(queue) + "&consumersCount=4";
