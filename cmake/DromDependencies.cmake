@@ -76,6 +76,11 @@ drom_optional(DROM_MYSQL mariadb/mysql.h mariadb libmariadb-dev "no MariaDB and 
 if(DROM_MYSQL)
   drom_lazy(mysql ${DROM_MYSQL_LIBRARY})
 endif()
+drom_optional(DROM_SQLSERVER sqlucode.h odbc unixodbc-dev "no SQL Server data sources")
+if(DROM_SQLSERVER)
+  drom_lazy(sqlserver ${DROM_SQLSERVER_LIBRARY})
+endif()
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/include/generated/sqlserver.hpp CONTENT "#pragma once\n#cmakedefine DROM_SQLSERVER\n")
 drom_optional(DROM_BROTLI brotli/decode.h brotlidec libbrotli-dev "HTTP bodies in the coding br are refused" LINKED)
 drom_optional(DROM_AMQP proton/connection_driver.h qpid-proton libqpid-proton11-dev
   "the connectors for AMQP 1.0 are left out")

@@ -27,11 +27,13 @@ std::string header_step(const std::string& name, const std::string& value) {
   return "{setHeader: {name: " + name + ", constant: '" + value + "'}}, ";
 }
 
-void add_database(const std::string& name, const std::string& port, std::vector<Kamelet>& out) {
+void add_database(const std::string& name, const std::string& port, std::vector<Kamelet>& out,
+                  const std::string& query = {}) {
   const std::string required = "serverName, username, password, databaseName, query";
   const std::string bean = "{name: database, type: drom.jdbc, properties: {" +
                            passed("username, password") + "url: 'jdbc:" + name +
-                           "://{{serverName}}:{{serverPort:" + port + "}}/{{databaseName}}'}}";
+                           "://{{serverName}}:{{serverPort:" + port + "}}/{{databaseName}}" +
+                           query + "'}}";
   const std::string sql = "uri: sql, parameters: {query: '{{query}}', dataSource: '{{database}}'";
   out.push_back({name + "-source", required, "{marshal: {json: {}}}",
                  sql + ", onConsume: '{{?consumedQuery}}', delay: '{{delay:500}}'}", bean});
@@ -291,6 +293,8 @@ std::vector<Kamelet> kamelets() {
   add_database("postgresql", "5432", out);
   add_database("mysql", "3306", out);
   add_database("mariadb", "3306", out);
+  add_database("sqlserver", "1433", out,
+               "?encrypt={{encrypt:true}}&trustServerCertificate={{trustServerCertificate:false}}");
   return out;
 }
 

@@ -62,7 +62,7 @@ void Trip::add(const ListSql& text, const List& first, List items) {
   for (std::span<Value> rest(items); !rest.empty();) {
     size_t count = std::bit_floor(std::min(most, rest.size() / width));
     while (count > 1 && bytes_of(rest.first(count * width)) > kListBytesMax) count /= 2;
-    sql::Command command{text.before, first};
+    sql::Command command{{}, first};
     command.params.reserve(first.size() + count * width);
     for (size_t i = 0; i < count; ++i) {
       if (i > 0) command.sql += ", ";
@@ -74,6 +74,9 @@ void Trip::add(const ListSql& text, const List& first, List items) {
         rest = rest.subspan(1);
       }
     }
+    const bool inside = text.before.find("{list}") != std::string::npos;
+    command.sql =
+        inside ? sql::fill(text.before, {{"list", command.sql}}) : text.before + command.sql;
     command.sql += text.after;
     commands.push_back(std::move(command));
   }
@@ -115,15 +118,6 @@ async<Result<std::vector<List>>> Trip::read(sql::Database& database) {
     std::ranges::move(one->rows, std::back_inserter(out));
   }
   co_return out;
-}
-
-std::string overwrite(const sql::Syntax& syntax, const char* key,
-                      std::initializer_list<const char*> columns) {
-  std::string out = " " + syntax.on_conflict(key);
-  for (const std::string column : columns)
-    out += " " + column + " = " + syntax.inserted(column) + ",";
-  out.pop_back();
-  return out;
 }
 
 }  // namespace drom::durable

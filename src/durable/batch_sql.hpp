@@ -10,6 +10,7 @@ std::vector<Table> group_tables();
 async<Result<void>> prepare_groups(sql::Database& database, bool create);
 
 // A statement with a list: `item`, whose parameters are written as ?, is repeated with commas.
+// The list follows `before`, or replaces its {list}.
 struct ListSql {
   std::string before;
   std::string item = "?";
@@ -37,9 +38,5 @@ class Trip {
  private:
   const sql::Syntax* syntax_;
 };
-
-// The end of an INSERT that overwrites these columns of an existing row.
-std::string overwrite(const sql::Syntax& syntax, const char* key,
-                      std::initializer_list<const char*> columns);
 
 }  // namespace drom::durable

@@ -9,6 +9,10 @@
 namespace drom::durable {
 
 inline constexpr size_t kKeyBytesMax = 1000;
+inline Error padded_key() {
+  return {ErrorKind::data, "the key ends with a zero byte, which this database would ignore",
+          "write the key in hexadecimal"};
+}
 
 // One atomic change. A store either locks the keys in read(), or compares their stamps in commit().
 // Destroying it before commit() changes nothing.
@@ -148,6 +152,7 @@ struct AggregationRepository {
   std::string data_source;  // whose transactions updates can join; empty: none
   Recovery recovery;
   std::shared_ptr<GroupStore> store;
+  bool pads = false;  // its database ignores zero bytes at the end of a key
 };
 
 }  // namespace drom::durable

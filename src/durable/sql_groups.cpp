@@ -16,22 +16,26 @@ struct GroupSql {
         due(statement(
             syntax,
             "SELECT correlation, wake_at - {now} FROM drom_group{by_wake} WHERE name = $1 "
-            "AND wake_at IS NOT NULL AND (($2{bigint} >> bucket) & 1) = 1 "
+            "AND wake_at IS NOT NULL AND {mine} "
             "ORDER BY wake_at {LIMIT $3}",
-            {{"by_wake", syntax.force_index("drom_group_wake")}})) {
+            {{"mine", syntax.has_bit("$2{bigint}", "bucket")},
+             {"by_wake", syntax.force_index("drom_group_wake")}})) {
     const char* const key = "name, correlation";
     const char* const among = " WHERE name = $1 AND correlation IN (";
     const std::string state = "id, stamp, size, bytes, opened_at, idle_at, interval_at, wake_at";
     // Only an insert can lock a key that has no row yet.
-    lock = {"INSERT INTO drom_group (name, correlation, bucket) VALUES ", "($1, ?, ?)",
-            overwrite(syntax, key, {"bucket"}) + syntax.stores.only_lock()};
+    lock = {syntax.upsert(
+                {"drom_group", "name, correlation, bucket", "VALUES {list}", key, {"bucket"}}),
+            "($1, ?, ?)", syntax.stores.only_lock()};
     read = {"SELECT correlation, " + state + " FROM " + syntax.by_key("drom_group") + among, "?",
             ")" + syntax.latest_rows()};
-    write = {"INSERT INTO drom_group (name, correlation, bucket, " + state + ") VALUES ",
-             "($1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-             overwrite(syntax, key,
-                       {"id", "stamp", "size", "bytes", "opened_at", "idle_at", "interval_at",
-                        "wake_at"})};
+    write = {syntax.upsert({"drom_group",
+                            "name, correlation, bucket, " + state,
+                            "VALUES {list}",
+                            key,
+                            {"id", "stamp", "size", "bytes", "opened_at", "idle_at", "interval_at",
+                             "wake_at"}}),
+             "($1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", ""};
     remove.before = syntax.delete_by_key("drom_group") + among;
     add = {"INSERT INTO drom_group_member (group_id, seq, message) VALUES ", "(?, ?, ?)", ""};
     discard.before = syntax.delete_by_key("drom_group_member") + " WHERE group_id IN (";
@@ -303,7 +307,8 @@ Result<void> make_repository(const std::string& bean, const Config& config, Buil
   add_store(context, *options->database, name);
   context.registry().bind(bean, std::make_shared<AggregationRepository>(AggregationRepository{
                                     name, options->database->name(), read_recovery(config),
-                                    std::make_shared<SqlGroups>(*options, context)}));
+                                    std::make_shared<SqlGroups>(*options, context),
+                                    sql::Syntax::of(options->database->dialect()).pads}));
   return {};
 }
 

@@ -41,7 +41,7 @@ int64_t crashes_of(std::string_view last_error) {
 constexpr const char* kDue =
     R"(SELECT t.seq, t.bytes, t.id, t.completed_by, t.lane, t.owner, t.due_at
 FROM drom_timer AS t{by_due} WHERE t.name = $1 AND t.due_at >= $5 AND t.due_at <= {now}
-  AND (($2{bigint} >> t.bucket) & 1) = 1 AND NOT {busy}
+  AND {mine} AND NOT {busy}
   AND ({retry} NOT EXISTS (SELECT 1 FROM drom_timer AS b WHERE b.blocks = t.lane))
 ORDER BY t.due_at, t.seq {LIMIT $4})";
 
@@ -89,14 +89,17 @@ Result<QueueOptions> read_queue_options(std::string name, const Config& config,
 
 QueueWriter::QueueWriter(const QueueOptions& options) : options_(options) {
   const sql::Syntax& syntax = sql::Syntax::of(options.database->dialect());
-  insert_ = replace_ = {
-      "INSERT INTO drom_timer (name, id, correlation, timer_key, lane, bucket, due_at, created_at, "
-      "size, bytes, completed_by, message) VALUES ",
-      statement(syntax, "($1, ?, ?, ?, ?, ?, {now} + ?, {now}, ?, ?, ?, ?)"), ""};
-  replace_.after =
-      overwrite(syntax, "timer_key, name",
-                {"id", "correlation", "lane", "bucket", "due_at", "created_at", "size", "bytes",
-                 "owner", "takes", "failures", "blocks", "last_error", "message"});
+  const std::string columns =
+      "name, id, correlation, timer_key, lane, bucket, due_at, created_at, size, bytes, completed_by, message";
+  insert_ = replace_ = {"INSERT INTO drom_timer (" + columns + ") VALUES ",
+                        statement(syntax, "($1, ?, ?, ?, ?, ?, {now} + ?, {now}, ?, ?, ?, ?)"), ""};
+  replace_.before =
+      syntax.upsert({"drom_timer",
+                     columns,
+                     "VALUES {list}",
+                     "timer_key, name",
+                     {"id", "correlation", "lane", "bucket", "due_at", "created_at", "size",
+                      "bytes", "owner", "takes", "failures", "blocks", "last_error", "message"}});
 }
 
 void QueueWriter::insert(std::vector<Row> rows, Trip& trip) const {
@@ -153,6 +156,7 @@ QueueReader::QueueReader(const QueueOptions& options, BuildContext& context)
     return statement(syntax_, pattern,
                      {{"timers", syntax_.by_key("drom_timer")},
                       {"by_due", syntax_.force_index("drom_timer_due")},
+                      {"mine", syntax_.has_bit("$2{bigint}", "t.bucket")},
                       {"busy", syntax_.in_ids("t.lane", "$3")}});
   };
   next_ = text(

@@ -148,12 +148,12 @@ TEST_P(QueueStores, AKeyWaitsForItsFailingMessageAlsoAfterAnEdit) {
 
 TEST_P(QueueStores, CapsCountsAndPagesALongQueueByItsIndex) {
   testing::WorkClient timers(harness, open("seda:later"));
-  const std::string n = "(SELECT 1 UNION ALL SELECT 2 UNION ALL SELECT 3 UNION ALL SELECT 4)";
+  const std::string n = "(SELECT 1 AS i UNION ALL SELECT 2 UNION ALL SELECT 3 UNION ALL SELECT 4)";
   add(Phase::scheduled, "many", "");
   run("INSERT INTO drom_timer (name, id, correlation, lane, bucket, due_at, created_at) "
       "SELECT name, id, correlation, lane, bucket, due_at, created_at FROM drom_timer, " +
       n + " a, " + n + " b, " + n + " c, " + n + " d, " + n + " e, " + n + " f, " +
-      "(SELECT 1 UNION ALL SELECT 2 UNION ALL SELECT 3) g");
+      "(SELECT 1 AS i UNION ALL SELECT 2 UNION ALL SELECT 3) g");
   add(Phase::due, "due", "");
   add(Phase::dead, "dead", "");
   EXPECT_EQ(timers.count(Phase::scheduled), work::kCountMax);

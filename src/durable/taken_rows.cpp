@@ -43,6 +43,7 @@ TakenRows::TakenRows(sql::Database& database, std::string name, std::string owne
   // Without an owner the database has lost the take, and so all that the route wrote after it.
   const std::string taken = named + " AND owner IS NOT NULL AND " + same_server_;
   find_ = "SELECT id FROM " + timers + named;
+  lock_ = syntax_.lock_rows(timers, "takes", named);
   delete_ = syntax_.delete_by_key("drom_timer") + taken;
   delete_members_ = syntax_.stores.delete_members(taken);
 }
@@ -63,7 +64,7 @@ TakenRows::Write TakenRows::remove(std::vector<const Outcome*> outcomes, Trip& t
   const List server{outcomes.front()->row.server, taken_at};
   if (outcomes.front()->row.group) {
     // The row first: whoever claims it holds its lock while it reads the members.
-    if (syntax_.for_update) trip.add_pairs(find_ + syntax_.for_update(), {}, rows);
+    if (!syntax_.single_writer) trip.add_pairs(lock_, {}, rows);
     trip.add_pairs(delete_members_, server, rows);
   }
   const size_t begin = trip.commands.size();

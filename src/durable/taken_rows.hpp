@@ -42,7 +42,7 @@ class TakenRows {
   const sql::Syntax& syntax_;
   std::string name_, owner_;
   Log& log_;
-  std::string release_, retry_, bury_, find_, delete_, delete_members_, same_server_;
+  std::string release_, retry_, bury_, find_, lock_, delete_, delete_members_, same_server_;
 };
 
 }  // namespace drom::durable

@@ -182,6 +182,12 @@ async<Result<std::vector<WorkRows::Row>>> WorkRows::read(std::vector<std::string
   Trip trip(syntax_.dialect);
   List blobs;
   for (const std::string& key : keys) blobs.push_back(blob(key));
+  if (unit && lock.empty() && !syntax_.single_writer) {
+    trip.add({syntax_.lock_rows("drom_group", "stamp", " WHERE name = $1 AND correlation IN (")},
+             {name_}, blobs);
+    trip.add({syntax_.lock_rows("drom_timer", "takes", " WHERE seq IN (")}, {},
+             List(seqs.begin(), seqs.end()));
+  }
   trip.add({kHeadColumns + syntax_.by_key("drom_group") + " WHERE name = $1 AND correlation IN (",
             "?", ") ORDER BY correlation" + lock},
            {name_}, std::move(blobs));
@@ -220,9 +226,10 @@ async<Result<work::Counts>> WorkRows::count() {
   std::vector<Phase> phases;
   const auto add = [&](Phase phase, const std::string& rows, const std::string& where = {}) {
     phases.push_back(phase);
-    trip.add(
-        statement(syntax_, "SELECT count(*), min(since) FROM (" + rows + limit + ") AS w" + where),
-        {name_});
+    trip.add(statement(syntax_, "SELECT count(*), min(since) FROM (" + rows +
+                                    (where.empty() ? syntax_.any_order() : "") + limit + ") AS w" +
+                                    where),
+             {name_});
   };
   const std::string by_due = " FROM " + hints.by_index("drom_timer", "due") + " WHERE name = $1";
   const std::string oldest_due = by_due + range_of(Phase::due);
@@ -284,7 +291,7 @@ async<Result<char>> WorkRows::first_section(const work::Query& query) {
   Select select(database_);
   const std::string text = "SELECT 1 FROM " + select.by_index("drom_timer", "due") +
                            " WHERE name = " + select.bind(name_) + range_of(query.phase) +
-                           syntax_.row_after(std::to_string(work::kCountMax));
+                           syntax_.any_order() + syntax_.row_after(std::to_string(work::kCountMax));
   const Result<std::vector<List>> beyond = co_await select.rows(text);
   if (!beyond) co_return beyond.error();
   if (beyond->empty()) co_return kAllRows;

@@ -15,15 +15,14 @@ std::string numbers_table(const sql::Syntax& syntax) {
 }
 
 sql::Command save_part(const sql::Syntax& syntax, const Part& part, bool is_new) {
-  std::string text =
-      "INSERT INTO drom_history_part (part, blocks, bytes, first_at, last_at) "
-      "VALUES ($1, $2, $3, $4, $5)";
+  const sql::Upsert row{"drom_history_part",
+                        "part, blocks, bytes, first_at, last_at",
+                        "VALUES ($1, $2, $3, $4, $5)",
+                        "part",
+                        {"blocks", "bytes", "first_at", "last_at"}};
   // Another process can have purged the part, so this is no UPDATE.
-  if (!is_new) {
-    text += " " + syntax.on_conflict("part");
-    for (const std::string column : {"blocks", "bytes", "first_at", "last_at"})
-      text += (column == "blocks" ? " " : ", ") + column + " = " + syntax.inserted(column);
-  }
+  std::string text = is_new ? "INSERT INTO drom_history_part (" + row.columns + ") " + row.rows
+                            : syntax.upsert(row);
   return {std::move(text), {part.id, part.blocks, part.bytes, part.first_at, part.last_at}};
 }
 

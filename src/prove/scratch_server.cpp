@@ -70,7 +70,9 @@ Result<std::string> scratch_database(World& world, const std::string& data_sourc
                      catalog_of(kind).url_scheme() + "://user@localhost/database");
   if (!world.databases.contains(data_source)) {
     const std::string name = "drom_prove_" + std::to_string(entropy_seed());
-    const Result<void> made = on_server(url, {"CREATE DATABASE " + name});
+    std::vector<std::string> statements = {"CREATE DATABASE " + name};
+    if (const sql::Piece<1>& more = catalog_of(kind).after_create) statements.push_back(more(name));
+    const Result<void> made = on_server(url, statements);
     if (!made) world.give_up("--scratch-url: cannot create a database: " + made.error().message());
     world.record({.kind = Event::Kind::database,
                   .what = name,

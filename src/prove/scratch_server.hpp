@@ -5,7 +5,7 @@
 
 namespace drom::prove {
 
-// postgres or mysql; empty if the URL is of neither.
+// The name of the URL's dialect; empty if it has none.
 std::string_view kind_of_url(std::string_view url);
 // The URL of the database of this data source, which the trial's first process creates.
 Result<std::string> scratch_database(World& world, const std::string& data_source,

@@ -140,8 +140,8 @@ async<Result<std::vector<bool>>> were_discarded(Transaction& transaction, Dialec
   for (const std::string& id : event_ids) names.emplace_back(indexed_name(id));
   std::string text = syntax.fill(
       "SELECT DISTINCT event_id FROM drom_actions WHERE kind = $1{text} AND store = $2{text} AND action = "
-      "'discard' AND event_id IN " +
-      syntax.in_texts("$3"));
+      "'discard' AND " +
+      syntax.whole("event_id") + " IN " + syntax.in_texts("$3"));
   List params{store.kind, indexed_name(store.name), to_json(Value(names))};
   const Result<Rows> rows = co_await transaction.execute(std::move(text), std::move(params));
   if (!rows) co_return rows.error();

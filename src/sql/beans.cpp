@@ -9,7 +9,6 @@
 #include "sql/driver.hpp"
 #include "sql/send_keeper.hpp"
 #include "sql/sql.hpp"
-#include "sql/sql_server.hpp"
 #include "sql/sqlite/sqlite_clock.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
 
@@ -179,9 +178,9 @@ ConfigSpec jdbc_spec() {
   spec.name = "drom.jdbc";
   spec.title = "Data source with a JDBC url";
   spec.doc =
-      "A data source as Java programs declare it: the url picks SQLite, PostgreSQL or "
-      "MariaDB and MySQL. Use it to keep the bean of a Camel route file; new files say "
-      "drom.sqlite, drom.postgres or drom.mysql.";
+      "A data source as Java programs declare it: the url picks SQLite, PostgreSQL, "
+      "MariaDB and MySQL, or SQL Server. Use it to keep the bean of a Camel route file; new files say "
+      "drom.sqlite, drom.postgres, drom.mysql or drom.sqlserver.";
   spec.options = {
       {.name = "jdbcUrl",
        .doc = "The url, as HikariCP calls it.",
@@ -249,7 +248,10 @@ Result<std::shared_ptr<Database>> make_jdbc(const std::string& name, const std::
   if (url.starts_with("jdbc:mysql:") || url.starts_with("jdbc:mariadb:"))
     return make_mysql_from(name, url, names, config, context);
 #endif
-  if (names_sql_server(url)) return no_sql_server();
+#ifdef DROM_SQLSERVER
+  if (url.starts_with("jdbc:sqlserver:"))
+    return make_sqlserver_from(name, url, names, config, context);
+#endif
   // The url may hold a password, so it is not repeated here.
   return Error(ErrorKind::config, "the url of data source '" + name + "' names no known database",
                "write jdbc:postgresql://host:5432/database, jdbc:mariadb://host:3306/database or "
@@ -283,7 +285,12 @@ Result<void> make_mysql_source(const std::string& name, const Config& config,
                                BuildContext& context) {
   return make_source(name, "jdbc:mysql:", config, context);
 }
+Result<void> make_sqlserver_source(const std::string& name, const Config& config,
+                                   BuildContext& context) {
+  return make_source(name, "jdbc:sqlserver:", config, context);
+}
 
+constexpr const char* kSqlServerSource = "com.microsoft.sqlserver.jdbc.SQLServerDataSource";
 constexpr const char* kPgSource = "org.postgresql.ds.PGSimpleDataSource";
 constexpr const char* kMysqlSource = "com.mysql.cj.jdbc.MysqlDataSource";
 
@@ -305,6 +312,7 @@ ConfigSpec source_spec(const char* type, const std::string& database) {
 }
 ConfigSpec pg_source_spec() { return source_spec(kPgSource, "PostgreSQL"); }
 ConfigSpec mysql_source_spec() { return source_spec(kMysqlSource, "MariaDB or MySQL"); }
+ConfigSpec sqlserver_source_spec() { return source_spec(kSqlServerSource, "Microsoft SQL"); }
 
 }  // namespace
 
@@ -389,6 +397,10 @@ void register_sql(Registry& registry) {
 #ifdef DROM_MYSQL
   registry.add(mysql_bean());
 #endif
+#ifdef DROM_SQLSERVER
+  registry.add(sqlserver_bean());
+#endif
+  registry.add(BeanInfo{kSqlServerSource, sqlserver_source_spec, make_sqlserver_source, {}});
   registry.add(jdbc_bean());
   registry.add(BeanInfo{
       kPgSource, pg_source_spec, make_pg_source, {"org.postgresql.ds.PGPoolingDataSource"}});
@@ -398,8 +410,8 @@ void register_sql(Registry& registry) {
                make_mysql_source,
                {"org.mariadb.jdbc.MariaDbDataSource", "org.mariadb.jdbc.MariaDbPoolDataSource"}});
   // bind_database() limits them.
-  for (const char* const type :
-       {"drom.sqlite", "drom.postgres", "drom.mysql", "drom.jdbc", kPgSource, kMysqlSource})
+  for (const char* const type : {"drom.sqlite", "drom.postgres", "drom.mysql", "drom.sqlserver",
+                                 "drom.jdbc", kPgSource, kMysqlSource, kSqlServerSource})
     registry.allow_copies(PartKind::bean_type, type);
 }
 

@@ -8,6 +8,7 @@
 
 #include "drom/spi/build_context.hpp"
 #include "drom/sql/database.hpp"
+#include "generated/sqlserver.hpp"
 #include "sql/server_options.hpp"
 
 namespace drom::sql {
@@ -44,6 +45,15 @@ BeanInfo mysql_bean();
 Result<std::shared_ptr<Database>> make_mysql_from(const std::string& name, const std::string& url,
                                                   const credentials::LoginOptions& names,
                                                   const Config& config, BuildContext& context);
+#endif
+
+#ifdef DROM_SQLSERVER
+BeanInfo sqlserver_bean();
+// As make_mysql_from().
+Result<std::shared_ptr<Database>> make_sqlserver_from(const std::string& name,
+                                                      const std::string& url,
+                                                      const credentials::LoginOptions& names,
+                                                      const Config& config, BuildContext& context);
 #endif
 
 }  // namespace drom::sql

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "drom/sql/database.hpp"
-#include "support/harness.hpp"
+#include "support/sqlserver_fixture.hpp"
 
 namespace drom::sql {
 
@@ -47,6 +47,7 @@ Backend postgres_pooler_backend();  // through PgBouncer in transaction mode
 #ifdef DROM_MYSQL
 Backend mysql_backend();
 #endif
+Backend sqlserver_backend();
 
 class DatabaseConformance : public ::testing::TestWithParam<Backend> {
  protected:
@@ -71,8 +72,10 @@ class DatabaseConformance : public ::testing::TestWithParam<Backend> {
     ADD_FAILURE() << opened.error().message();
     return nullptr;
   }
+  bool sqlserver() const { return database->dialect() == Dialect::sqlserver; }
   // Runs one statement that must work.
   Rows run(std::string sql, List params = {}) {
+    if (sqlserver()) sql = testing::in_tsql(std::move(sql));
     Result<Rows> rows = harness.run(database->execute(std::move(sql), std::move(params)));
     if (rows) return std::move(*rows);
     ADD_FAILURE() << rows.error().message();

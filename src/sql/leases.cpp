@@ -22,7 +22,9 @@ Leases::Statements::Statements(const Syntax& syntax) {
   const Words words = {{"owned", syntax.fill(" WHERE resource = $1{text} AND owner = $2{text}")},
                        {"member", own.member()},
                        {"now", syntax.now()},
-                       {"server", "concat(" + own.server_number() + ")"},
+                       {"server", "concat(" + own.server_number() + ", '')"},
+                       {"insert", syntax.insert_new()},
+                       {"unless_known", syntax.unless_known()},
                        {"expires", syntax.after_ms("$3")},
                        {"expired", syntax.is_past("expires_at")},
                        {"l_expired", syntax.is_past("l.expires_at")},
@@ -34,18 +36,19 @@ Leases::Statements::Statements(const Syntax& syntax) {
           syntax.returning("bucket, token");
   release_all = text("UPDATE drom_lease SET owner = '', expires_at = {now}{owned}");
   release = release_all + " AND " + syntax.in_ids("bucket", "$3");
-  forget_owners = text("DELETE FROM drom_lease WHERE bucket < 0 AND {expired}" + own.skip_owners());
+  forget_owners = text("DELETE FROM drom_lease" + own.past_locked() +
+                       " WHERE bucket < 0 AND {expired}" + own.skip_owners());
   leave = text("DELETE FROM drom_lease WHERE bucket < 0 AND resource IN ({member}, $3{text})");
   set_token = text("UPDATE drom_lease SET token = $3{bigint}{owned}");
   // The witness's row names the server, because it outlives the lease. MySQL needs the inner SELECT.
   note_server =
       text("UPDATE drom_lease SET owner = {server} WHERE resource = $1{text} AND bucket = -2");
   fence = text(
-      "UPDATE drom_lease SET token = greatest(token, $3{bigint}) + 1{owned} AND (SELECT m.n FROM "
+      "UPDATE drom_lease SET token = CASE WHEN token > $3{bigint} THEN token ELSE $3{bigint} END + 1{owned} AND (SELECT m.n FROM "
       "(SELECT count(*) AS n FROM drom_lease AS w WHERE w.resource = $4{text} AND w.bucket = -2 "
       "AND w.owner = {server}) AS m) = 0");
   heartbeat =
-      text("INSERT INTO drom_lease (resource, bucket, owner, token, expires_at)" + own.heartbeat());
+      text(upsert_lease(syntax, "VALUES ({member}, -1, $4{text}, 0, {expires})", {"expires_at"}));
   count_owners = text("SELECT count(*) FROM drom_lease WHERE bucket = -1 AND " + own.is_member() +
                       " AND NOT {expired}");
   seed = text(own.seed_buckets());
@@ -185,6 +188,12 @@ async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database) {
       out.push_back({resource, owner.substr(space + 1)});
   }
   co_return out;
+}
+
+std::string upsert_lease(const Syntax& syntax, std::string rows,
+                         std::vector<std::string> overwritten, std::string changes) {
+  return syntax.upsert({"drom_lease", "resource, bucket, owner, token, expires_at", std::move(rows),
+                        "resource, bucket", std::move(overwritten), std::move(changes)});
 }
 
 std::string is_leased(const Syntax& syntax, std::string_view bucket) {

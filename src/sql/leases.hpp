@@ -79,6 +79,10 @@ struct LeaseHolder {
 // The live owners. One that keeps no heartbeat is listed if it calls itself "ID PID@HOST".
 async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database);
 
+// An Upsert of whole rows.
+std::string upsert_lease(const Syntax& syntax, std::string rows,
+                         std::vector<std::string> overwritten, std::string changes = {});
+
 // The fence of a write: whether the owner $3 of the resource $2 holds `bucket` with the token $4.
 std::string is_leased(const Syntax& syntax, std::string_view bucket);
 

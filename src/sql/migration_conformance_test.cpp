@@ -52,8 +52,9 @@ TEST_P(DatabaseConformance, StoresAfterAMigrationWhatANewSessionWould) {
       SCOPED_TRACE(change.from + " to " + change.to + " at " + std::to_string(place));
       for (const auto& [type, value] :
            {std::pair(change.from, change.before), std::pair(change.to, change.after)}) {
-        ASSERT_TRUE(harness.run(
-            database->script("DELETE FROM t; ALTER TABLE t DROP v; ALTER TABLE t ADD v " + type)));
+        run("DELETE FROM t");
+        run("ALTER TABLE t DROP COLUMN v");
+        run("ALTER TABLE t ADD v " + (sqlserver() && type == "float4" ? "real" : type));
         as_route(harness, *live, place, {"INSERT INTO t VALUES (1, $1)", values(value)});
       }
       EXPECT_EQ(run("SELECT CAST(v AS " + GetParam().text_cast + ") FROM t").rows,
@@ -87,7 +88,7 @@ TEST_P(DatabaseConformance, ReturnsANewColumnWithoutAFailureOrASecondEffect) {
 }
 
 TEST_P(DatabaseConformance, LetsWritersPassWhileAScriptWaitsForTheirTable) {
-  if (database->dialect() == Dialect::sqlite) return;
+  if (database->dialect() == Dialect::sqlite || sqlserver()) return;
   const bool postgres = database->dialect() == Dialect::postgres;
   const std::string index = "CREATE INDEX IF NOT EXISTS by_name ON items (name)";
   run(kItems);

@@ -18,7 +18,7 @@ namespace drom::sql {
 
 // The base of a driver's core, which every waiting call keeps alive. A session has connect(core),
 // reusable(), which is asked when it comes back, and still_there(), asked before it is lent again.
-// The core has plan(), for its ServerFinder.
+// The core has plan(), for its ServerFinder, and product().
 template <class Options, class DriverSession>
 struct SessionPool {
   using Session = DriverSession;
@@ -137,7 +137,7 @@ class PooledDriver : public Driver {
       co_return ready;
     }
     core->log.debug("sql",
-                    "opened data source '" + core->options.name + "' (" + Core::kServer + ")");
+                    "opened data source '" + core->options.name + "' (" + core->product() + ")");
     co_return ready;
   }
   async<> close() override {

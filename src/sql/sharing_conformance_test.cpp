@@ -36,6 +36,8 @@ class Steps {
   // Runs for longer than any test.
   std::string endless() const {
     if (source_->dialect() == Dialect::postgres) return "SELECT 1 FROM pg_sleep(900)";
+    if (source_->dialect() == Dialect::sqlserver)
+      return "DECLARE @i int = 0; WHILE @i < 100000000 SET @i += 1";
     if (!sqlite()) return "SELECT SLEEP(900)";
     return "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000000000) "
            "SELECT max(i) FROM n";
@@ -138,7 +140,7 @@ TEST_P(DatabaseConformance, CancelsTheQueryOfALateBranch) {
   EXPECT_TRUE(steps.through(gather(steps.sql(steps.endless() + " -- " + mark)))[0].running());
   ASSERT_TRUE(eventually(steps, [&] { return steps.ended == 1; }));
   for (const Exchange& next : steps.through(steps.sql("SELECT 7"), 20)) EXPECT_TRUE(next.running());
-  if (steps.sqlite()) return;
+  if (steps.sqlite() || sqlserver()) return;
   const std::string running =
       database->dialect() == Dialect::postgres
           ? "pg_stat_activity WHERE state = 'active' AND query LIKE '%" + mark + "'"
@@ -161,7 +163,8 @@ TEST_P(DatabaseConformance, CancelsAndRollsBackAtTheTimeoutOfATransaction) {
 
 // As after a failover: only a new session can reach the primary.
 TEST_P(DatabaseConformance, LeavesASessionThatHasBecomeReadOnly) {
-  if (GetParam().name == "PostgresPooler" || database->dialect() == Dialect::sqlite) return;
+  if (GetParam().name == "PostgresPooler" || database->dialect() == Dialect::sqlite || sqlserver())
+    return;
   run(kItems);
   run(database->dialect() == Dialect::mysql ? "SET SESSION TRANSACTION READ ONLY"
                                             : "SET default_transaction_read_only = on");

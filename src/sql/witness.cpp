@@ -2,6 +2,7 @@
 
 #include "sql/column.hpp"
 #include "sql/driver.hpp"
+#include "sql/leases.hpp"
 
 namespace drom::sql {
 
@@ -15,11 +16,9 @@ Command Witness::advance() {
                         "token < $2{bigint}"),
             {name_, ++serial_, confirmed_}};
   return {
-      syntax.fill("INSERT INTO drom_lease (resource, bucket, owner, token, expires_at) VALUES "
-                  "($1{text}, -2, '', $2{bigint}, {expires}) {on_conflict} token = CASE WHEN "
-                  "drom_lease.token < $2{bigint} THEN $2{bigint} ELSE drom_lease.token END, "
-                  "expires_at = {expires}",
-                  {{"expires", in_a_day}, {"on_conflict", syntax.on_conflict("resource, bucket")}}),
+      syntax.fill(upsert_lease(
+          syntax, "VALUES ($1{text}, -2, '', $2{bigint}, " + in_a_day + ")", {"expires_at"},
+          "token = CASE WHEN drom_lease.token < $2{bigint} THEN $2{bigint} ELSE drom_lease.token END")),
       {name_, ++serial_}};
 }
 

@@ -33,17 +33,18 @@ using sql::Dialect;
 
 struct ColumnGroup {
   std::vector<const char*> names;
-  const char* types[3];  // by Dialect
+  const char* types[4];  // by Dialect
 };
 const ColumnGroup kColumns[] = {
-    {{"id", "attempts", "epoch"}, {"INTEGER", "bigint", "bigint(20)"}},
+    {{"id", "attempts", "epoch"}, {"INTEGER", "bigint", "bigint(20)", "bigint"}},
     {{"event_id", "key", "type", "payload", "headers", "status", "last_error"},
-     {"TEXT", "text", "longtext"}},
-    {{"payload_bytes"}, {"BLOB", "bytea", "longblob"}},
-    {{"Done"}, {"BOOLEAN", "boolean", "tinyint(1)"}},
+     {"TEXT", "text", "longtext", "nvarchar(max)"}},
+    {{"payload_bytes"}, {"BLOB", "bytea", "longblob", "varbinary(max)"}},
+    {{"Done"}, {"BOOLEAN", "boolean", "tinyint(1)", "bit"}},
     {{"created_at", "available_at", "expires_at"},
-     {"DATETIME", "timestamp with time zone", "timestamp(3)"}},
-    {{"next_attempt_at", "sent_at"}, {"TEXT", "timestamp without time zone", "datetime(3)"}},
+     {"DATETIME", "timestamp with time zone", "timestamp(3)", "datetimeoffset"}},
+    {{"next_attempt_at", "sent_at"},
+     {"TEXT", "timestamp without time zone", "datetime(3)", "datetime2"}},
 };
 
 // Records statements and returns just enough rows for the caller to continue.
@@ -114,19 +115,21 @@ class Recorder final : public sql::Database {
     const auto has = [&](const char* part) { return call.find(part) != std::string::npos; };
     sql::Rows out;
     if (has("bucket = -2")) out.affected = 1;
-    if (has("attgenerated") || has("generation_expression") || has("hidden IN")) {
+    if (has("attgenerated") || has("generation_expression") || has("hidden IN") ||
+        has("IsComputed")) {
       if (has("_archive") && !created_) return out;
       for (const ColumnGroup& group : kColumns)
         for (const char* column : group.names)
           out.rows.push_back(
               {params.back(), column, group.types[static_cast<size_t>(dialect_)], false, Value()});
-    } else if (has("SELECT resource") || has("relnamespace::regnamespace")) {
+    } else if (has("SELECT resource") || has("snapshot_on") || has("relnamespace::regnamespace")) {
       return out;
     } else if (has("orders__\"")) {
       out.rows.emplace_back(1, "outbox_orders__billing");
     } else if (has("SELECT v.id, v.state")) {
       out.rows = {{1, "dead", 0, 1, "e1", 1}, {2, "parked", 0, 2, "e2", 1}};
-    } else if (!has("__\"") && !has("TimeZone") && !has("innodb_lock_waits")) {
+    } else if (!has("__\"") && !has("TimeZone") && !has("innodb_lock_waits") &&
+               !has("dm_exec_requests")) {
       out.rows.emplace_back(kColExtras, Value(1));
     }
     return out;
@@ -310,7 +313,8 @@ TEST_P(GoldenSql, IsUnchanged) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Dialects, GoldenSql,
-                         ::testing::Values(Dialect::sqlite, Dialect::postgres, Dialect::mysql));
+                         ::testing::Values(Dialect::sqlite, Dialect::postgres, Dialect::mysql,
+                                           Dialect::sqlserver));
 
 }  // namespace
 }  // namespace drom::outbox

@@ -1,6 +1,7 @@
 // Real databases for tests of what works on them: a fresh SQLite file, a fresh schema of the
 // PostgreSQL server named by DROM_TEST_POSTGRES, and a fresh database of the MariaDB server named
-// by DROM_TEST_MARIADB (skipped without it, failed when DROM_CI is set). The clock is real, because
+// by DROM_TEST_MARIADB (skipped without it, failed when DROM_CI is set). SQL Server: see
+// sqlserver_fixture.hpp. The clock is real, because
 // the databases are.
 #pragma once
 
@@ -18,6 +19,7 @@
 #include "rt/real_clock.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
 #include "support/harness.hpp"
+#include "support/sqlserver_fixture.hpp"
 #if __has_include("sql/postgres/postgres_database.hpp")
 #include "sql/postgres/postgres_database.hpp"
 #endif
@@ -41,6 +43,10 @@ class SqlFixture : public ::testing::Test {
       if (std::getenv("DROM_CI")) FAIL() << server << " is not set, but DROM_CI is";
       GTEST_SKIP() << server << " is not set";
     }
+    if (sqlserver()) {
+      if (!has_sqlserver()) GTEST_SKIP() << "DROM_TEST_SQLSERVER is not set";
+      scratch_ = std::make_unique<ScratchSqlServer>();
+    }
     folder = std::filesystem::temp_directory_path() / ("drom-test-" + Rng(entropy_seed()).uuid());
     std::filesystem::create_directories(folder);
     schema_ = "t" + std::to_string(entropy_seed());
@@ -55,6 +61,7 @@ class SqlFixture : public ::testing::Test {
     for (const auto& open : databases_)
       if (open) harness.run(open->close());
     databases_.clear();
+    scratch_.reset();
     std::error_code ignored;
     std::filesystem::remove_all(folder, ignored);
   }
@@ -62,9 +69,16 @@ class SqlFixture : public ::testing::Test {
   bool postgres() const { return dialect_ == sql::Dialect::postgres; }
   bool mysql() const { return dialect_ == sql::Dialect::mysql; }
   bool sqlite() const { return dialect_ == sql::Dialect::sqlite; }
+  bool sqlserver() const { return dialect_ == sql::Dialect::sqlserver; }
+  bool babelfish() const { return scratch_ && scratch_->is_babelfish(); }
+  // run() takes MySQL's spelling.
+  bool like_mysql() const { return mysql() || sqlserver(); }
 
-  // A table of MariaDB and MySQL whose column `seq` counts from 1.
-  static std::string series(int count) {
+  // A table of these databases whose column `seq` counts from 1.
+  std::string series(int count) const {
+    if (sqlserver())
+      return "(SELECT row_number() OVER (ORDER BY (SELECT NULL)) AS seq FROM string_split(replicate(CAST(',' AS varchar(max)), " +
+             std::to_string(count - 1) + "), ',')) AS n";
     return "JSON_TABLE(concat('[', repeat('0,', " + std::to_string(count - 1) +
            "), '0]'), '$[*]' COLUMNS (seq FOR ORDINALITY)) AS n";
   }
@@ -83,6 +97,8 @@ class SqlFixture : public ::testing::Test {
       options.init = "CREATE SCHEMA IF NOT EXISTS " + schema_;
       made = sql::make_postgres(std::move(options), harness.io(), *clock, harness.captured);
 #endif
+    } else if (sqlserver()) {
+      made = scratch_->connect(harness, *clock);
     } else if (mysql()) {
 #ifdef DROM_MYSQL
       sql::MysqlOptions options;
@@ -111,6 +127,7 @@ class SqlFixture : public ::testing::Test {
   }
 
   sql::Rows run(std::string text, List params = {}) {
+    if (sqlserver()) text = in_tsql(std::move(text));
     Result<sql::Rows> rows = harness.run(database->execute(text, std::move(params)));
     if (rows) return std::move(*rows);
     ADD_FAILURE() << text << ": " << rows.error().message();
@@ -143,6 +160,7 @@ class SqlFixture : public ::testing::Test {
  private:
   sql::Dialect dialect_;
   std::string schema_;
+  std::unique_ptr<ScratchSqlServer> scratch_;
   std::vector<std::shared_ptr<sql::Database>> databases_;
 };
 
@@ -160,6 +178,7 @@ inline std::vector<sql::Dialect> server_dialects() {
 #ifdef DROM_MYSQL
   out.push_back(sql::Dialect::mysql);
 #endif
+  if (has_sqlserver()) out.push_back(sql::Dialect::sqlserver);
   return out;
 }
 

@@ -1,6 +1,6 @@
 // SQL data sources: one Database per named bean, over SQLite (worker threads), PostgreSQL (libpq,
-// non-blocking, pipelined) or MariaDB and MySQL (worker threads). Statements carry `$1`, `$2` ...
-// in every dialect and are prepared once per connection; values are sent only as bound parameters.
+// non-blocking, pipelined), or MariaDB, MySQL and SQL Server (worker threads). Statements carry
+// `$1`, `$2` ... in every dialect and are prepared once per connection; values are only ever bound.
 // Event loop thread only.
 #pragma once
 
@@ -18,7 +18,7 @@
 
 namespace drom::sql {
 
-enum class Dialect : uint8_t { sqlite, postgres, mysql };
+enum class Dialect : uint8_t { sqlite, postgres, mysql, sqlserver };
 std::string_view to_string(Dialect dialect);
 
 struct Rows {
@@ -35,7 +35,7 @@ struct Command {
   List params;
   // MariaDB and MySQL: the session's time zone while the statement runs. True: the one that the
   // server gives its clients (statements of a route). False: UTC. PostgreSQL sessions always use
-  // the server's time zone, and SQLite has only UTC.
+  // the server's time zone, and SQLite and SQL Server have only UTC.
   bool server_zone = false;
 };
 

@@ -4,6 +4,7 @@
 #include "app/cli/outbox_work.hpp"
 #include "engine/uri.hpp"
 #include "outbox/operate/stores.hpp"
+#include "sql/dialect/syntax.hpp"
 
 namespace drom::cli {
 namespace {
@@ -57,8 +58,9 @@ class OutboxVerb : public operate::Verb {
   CLI::Option* opens(std::function<int(const OutboxOptions&)> run) {
     which_->require_option(1);
     app->callback([given = own, run = std::move(run), &code = exit_code_] { code = run(*given); });
-    return app->add_option("--url", own->where.url,
-                           "The database: an SQLite file, postgresql://... or mysql://...");
+    return app->add_option(
+        "--url", own->where.url,
+        "The database: an SQLite file, postgresql://..., mysql://... or sqlserver://...");
   }
   void works(Work work) {
     opens([work](const OutboxOptions& given) { return with_session(given, work); })->required();
@@ -174,7 +176,7 @@ void add_outbox(CLI::App& app, int& exit_code) {
                     "--name orders --url shop.db --apply"});
   first.app->remove_option(first.app->get_option("--json"));
   first.app->add_option("--dialect", first.own->dialect, "Which SQL to print without --url")
-      ->check(CLI::IsMember({"sqlite", "postgres", "mysql"}))
+      ->check(CLI::IsMember(sql::dialect_names()))
       ->capture_default_str();
   first.app
       ->add_option("--mode", first.own->place.mode, "As in the route; log and cdc mean PostgreSQL")

@@ -2,6 +2,7 @@
 
 #include "app/cli/operate/stores.hpp"
 #include "app/cli/operate/words.hpp"
+#include "sql/dialect/syntax.hpp"
 
 namespace drom::cli {
 namespace {
@@ -27,10 +28,11 @@ void add_table_init(CLI::App& parent, const OwnTables& tables, int& exit_code) {
       parent.add_subcommand("init", "Prints the SQL of the tables, or creates them");
   verb->footer("Examples:\n  drom " + parent.get_name() + " init --url shop.db --apply");
   const auto given = std::make_shared<operate::Options>();
-  verb->add_option("--url", given->where.url,
-                   "The database: an SQLite file, postgresql://... or mysql://...");
+  verb->add_option(
+      "--url", given->where.url,
+      "The database: an SQLite file, postgresql://..., mysql://... or sqlserver://...");
   const CLI::Option* const name = verb->add_option("--dialect", "Which SQL to print without --url")
-                                      ->check(CLI::IsMember({"sqlite", "postgres", "mysql"}))
+                                      ->check(CLI::IsMember(sql::dialect_names()))
                                       ->default_str("sqlite");
   const CLI::Option* const apply = verb->add_flag("--apply")
                                        ->description("Create them in the database of --url")

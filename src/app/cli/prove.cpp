@@ -78,8 +78,9 @@ int read_scenarios(const ProveOptions& options, std::vector<Scenario>& out) {
   if (!split_defines(options.files.defines, defines)) return kUsage;
   for (const std::string& url : options.scratch_urls) {
     if (!prove::kind_of_url(url).empty()) continue;
-    std::fputs("error: --scratch-url must begin with postgresql://, mariadb:// or mysql://\n",
-               stderr);
+    std::fputs(
+        "error: --scratch-url must begin with postgresql://, mariadb://, mysql:// or sqlserver://\n",
+        stderr);
     return kUsage;
   }
   const bool routes = names_routes(options);
@@ -182,7 +183,7 @@ void add_prove(CLI::App& app, int& exit_code) {
       ->type_name("FAULT");
   verb->add_option(
           "--scratch-url", options->scratch_urls,
-          "A PostgreSQL or MariaDB server on which each trial creates and drops a database")
+          "A PostgreSQL, MariaDB or SQL Server on which each trial creates and drops a database")
       ->type_name("URL")
       ->envname("DROM_SCRATCH_URL")
       ->allow_extra_args(false);

@@ -24,9 +24,8 @@ RunRecord::RunRecord(sql::Database& database, std::string resource, std::string 
 
 async<Result<void>> RunRecord::prepare(WallTime now) {
   const std::string insert = syntax_.fill(
-      "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at) "
-      "VALUES ($1{text}, 0, '', $2{bigint}, {now}) {conflict} bucket = 0",
-      {{"now", syntax_.now()}, {"conflict", syntax_.on_conflict("resource, bucket")}});
+      sql::upsert_lease(syntax_, "VALUES ($1{text}, 0, '', $2{bigint}, " + syntax_.now() + ")", {},
+                        "token = drom_lease.token"));
   const List values = {resource_, token_of(now)};
   Result<sql::Rows> inserted = co_await database_.execute(insert, values);
   if (!inserted && inserted.error().refused()) {

@@ -17,9 +17,9 @@ namespace {
 // `transacted` takes the rollback as intended.
 constexpr std::string_view kRollbackProperty = "CamelRollbackOnly";
 
-constexpr const char* kInsertLetter =
-    "INSERT INTO drom_timer (name, id, correlation, timer_key, lane, bucket, created_at, size, "
-    "bytes, failures, last_error, message) VALUES ($1, $2, $3, $4, $5, $6, {now}, 1, $7, 1, $8, $9)";
+constexpr const char* kLetterColumns =
+    "name, id, correlation, timer_key, lane, bucket, created_at, size, bytes, failures, last_error, message";
+constexpr const char* kLetterRow = "VALUES ($1, $2, $3, $4, $5, $6, {now}, 1, $7, 1, $8, $9)";
 
 Error cause_of(const Exchange& exchange, const Scope& scope) {
   if (exchange.caught) return *exchange.caught;
@@ -44,8 +44,9 @@ class LetterWriter final : public Producer {
   LetterWriter(const durable::QueueOptions& queue, const RouteGraph& graph)
       : queue_(queue), graph_(graph) {
     const sql::Syntax& syntax = sql::Syntax::of(queue.database->dialect());
-    insert_ = durable::statement(syntax, kInsertLetter) +
-              durable::overwrite(syntax, "timer_key, name", {"size"});
+    insert_ = durable::statement(
+        syntax,
+        syntax.upsert({"drom_timer", kLetterColumns, kLetterRow, "timer_key, name", {"size"}}));
   }
 
   async<Result<void>> open() override {

@@ -3,7 +3,7 @@
 #include "spi/step_support.hpp"
 #include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
-#include "sql/dialect/store_sql.hpp"
+#include "sql/dialect/table.hpp"
 #include "sql/driver.hpp"
 #include "sql/inbox/inbox_janitor.hpp"
 
@@ -27,16 +27,16 @@ constexpr const char* kRelease = "UPDATE {table} SET runner = '', running_until 
 constexpr const char* kStore =
     "UPDATE {table} SET status = $4, headers = $5{bytea}, body = $6{bytea} WHERE {ours}";
 
-std::string table_ddl(const sql::Syntax& syntax, const std::string& table) {
-  const std::string columns =
-      "(scope varchar(64) NOT NULL, request_key {key} NOT NULL, "
-      "fingerprint varchar(64) NOT NULL, runner varchar(36) NOT NULL, running_until bigint NOT NULL, "
-      "status integer, headers {blob}, body {blob}, created_at {time} NOT NULL, "
-      "PRIMARY KEY (scope, request_key)";
-  const sql::StoreSql& types = syntax.stores;
-  return sql::fill(
-      types.create_table(table, columns + types.request_index(table, sql::without_schema(table))),
-      {{"key", types.request_key()}, {"blob", types.bytes()}, {"time", types.time()}});
+sql::Table key_table(const sql::StoreSql& types, const std::string& name) {
+  return {
+      .name = name,
+      .columns = {"scope varchar(64) NOT NULL", "request_key " + types.request_key() + " NOT NULL",
+                  "fingerprint varchar(64) NOT NULL", "runner varchar(36) NOT NULL",
+                  "running_until bigint NOT NULL", "status integer", "headers {blob}",
+                  "body {blob}", "created_at " + types.time() + " NOT NULL"},
+      .primary_key = "scope, request_key",
+      .indexes = {{"created", "created_at"}},
+      .options = types.plain_table()};
 }
 
 List key_of(const KeyClaim& claim) { return {Value(claim.scope), Value(claim.key)}; }
@@ -134,7 +134,7 @@ std::string KeyStore::statement(const char* text) const {
   const sql::Syntax& syntax = sql::Syntax::of(database_.dialect());
   return syntax.fill(text, {{"table", options_.table},
                             {"ours", "{key} AND runner = $3 AND status IS NULL"},
-                            {"key", "scope = $1 AND request_key = $2"},
+                            {"key", "scope = $1 AND {EXACT request_key = $2}"},
                             {"insert", syntax.insert_new()},
                             {"unless_known", syntax.unless_known()},
                             {"lease_end", "{now_ms} + " + std::to_string(options_.lease.count())},
@@ -147,7 +147,8 @@ async<Result<sql::Rows>> KeyStore::execute(const char* text, List params) {
 }
 
 async<Result<void>> KeyStore::open() {
-  const std::string ddl = table_ddl(sql::Syntax::of(database_.dialect()), options_.table);
+  const sql::Syntax& syntax = sql::Syntax::of(database_.dialect());
+  const std::string ddl = table_ddl(syntax, key_table(syntax.stores, options_.table));
   const List nobody = key_of(KeyClaim());
   Result<sql::Rows> there = co_await execute(kRead, nobody);
   if (!there && there.error().refused() && options_.create_table) {

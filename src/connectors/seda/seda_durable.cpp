@@ -119,6 +119,8 @@ class DurableProducer final : public Producer {
           ErrorKind::data,
           "timerKey gave " + std::to_string(row.timer_key.size()) + " bytes, not 1 to 1000",
           "use a value that every message has, such as its order number");
+    if (row.timer_key.ends_with('\0') && sql::Syntax::of(database_.dialect()).pads)
+      return durable::padded_key();
     if (const auto timer = s_.timer_key ? attached<RunningTimer>(exchange) : nullptr)
       row.sender = timer->id;
     if (s_.cancels) return row;

@@ -4,6 +4,7 @@
 
 #include "drom/model/headers.hpp"
 #include "sql/dialect/syntax.hpp"
+#include "sql/tokens.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -38,6 +39,12 @@ bool wants_value(std::string_view sql, size_t at) {
   return is_one_of(last_before(sql, at), "=<>(,+-*/");
 }
 
+bool declares(std::string_view statement) {
+  return std::ranges::any_of(sql::sql_tokens(statement), [](std::string_view token) {
+    return sql::is_one_of(token, "declare exec execute create alter");
+  });
+}
+
 SqlDoubt no_parameter(const std::string& found, const std::string& instead) {
   return {"'" + found + "' is no parameter here", "write " + instead};
 }
@@ -64,7 +71,10 @@ std::optional<SqlDoubt> foreign_parameter(std::string_view sql, size_t at, bool 
   const std::string name = name_at(sql, at + 1);
   switch (sql[at]) {
     case '@':  // as in SQL Server; `<@` and `@@` are operators, `@@x` is a setting
-      if (name.empty() || syntax.user_variables || is_word(before) || is_one_of(before, "@<"))
+      if (name.empty() || is_word(before) || before == '@' ||
+          (before == '<' && !syntax.declared_variables))
+        return std::nullopt;
+      if (syntax.user_variables && (!syntax.declared_variables || declares(sql)))
         return std::nullopt;
       return no_parameter(
           "@" + name,

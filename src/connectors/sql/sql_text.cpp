@@ -29,7 +29,8 @@ class Parser {
       if (std::optional<SqlDoubt> found =
               foreign_parameter(text_, at_, brackets_ > 0, options_.dialect))
         return problem(std::move(found->what), std::move(found->hint));
-      if (text_[at_] == '@' && syntax().user_variables) doubt(unset_variable(text_, at_));
+      if (text_[at_] == '@' && syntax().user_variables && !syntax().declared_variables)
+        doubt(unset_variable(text_, at_));
       if (text_[at_] == '[') ++brackets_;
       if (text_[at_] == ']') --brackets_;
       piece_ += text_[at_++];
@@ -50,7 +51,7 @@ class Parser {
       while (!quoted && (is_word(c) || c == '$') && at_ < text_.size() &&
              (is_word(text_[at_]) || (number && text_[at_] == '.')))
         ++at_;
-      const bool name = c == '`' || (c == '"' && syntax().quote == '"');
+      const bool name = c == '`' || c == '[' || (c == '"' && syntax().quote == '"');
       if (is_blank(c) || (quoted && (c == '-' || c == '/'))) {
         if (!out.empty() && out.back() != ' ') out += ' ';
       } else if (number || (quoted && !name)) {
@@ -101,8 +102,8 @@ class Parser {
       copy_until(end + 1);
       return true;
     }
-    if (c == '"' || c == '`') {
-      copy_until(after(std::string_view(&c, 1), at_ + 1));
+    if (c == '"' || c == '`' || (c == '[' && syntax().bracket_names)) {
+      copy_until(after(c == '[' ? "]" : std::string_view(&c, 1), at_ + 1));
       return true;
     }
     if (rest.starts_with("--")) {

@@ -86,7 +86,9 @@ TEST_P(SqlUnit, IsolatesOnlyTheTransactionThatAsks) {
   if (sqlite()) return;  // it has no second writer
   const StepSpec count = statement("SELECT count(*) FROM items");
   StepSpec block = step("transacted", {count, insert(true), count});
-  EXPECT_EQ(through(StepSpec(block).set("isolation", "REPEATABLE_READ")).message.body, Value(1));
+  // On SQL Server that level keeps only the rows that were read.
+  EXPECT_EQ(through(StepSpec(block).set("isolation", "REPEATABLE_READ")).message.body,
+            Value(sqlserver() && !babelfish() ? 2 : 1));
   EXPECT_EQ(through(block).message.body, Value(3));
   EXPECT_EQ(through(block.set("isolation", "READ_COMMITTED")).message.body, Value(4));
 }

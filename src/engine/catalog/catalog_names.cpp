@@ -765,7 +765,7 @@ constexpr std::string_view kTargets = R"(
 )";
 
 constexpr std::string_view kOthers = R"(
-> not supported yet; [sql] and [outbox] work on PostgreSQL, MariaDB, MySQL and SQLite
+> use [sql] or [outbox] with a bean of the type drom.sqlserver
   sqlserver Microsoft SQL Server
 > use [to]; for many receivers, with a topic or an exchange
   publish MassTransit

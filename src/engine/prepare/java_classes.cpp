@@ -3,7 +3,6 @@
 #include "config/option_value.hpp"
 #include "spi/named_format.hpp"
 #include "spi/step_support.hpp"
-#include "sql/sql_server.hpp"
 
 namespace drom {
 namespace {
@@ -22,8 +21,10 @@ constexpr Nearest kNearest[] = {
     {".messaging.servicebus.", "give azure-servicebus: its connectionString"},
     {"io.grpc.", "give grpc: its protoFile and options; headers travel as metadata"},
     {"io.confluent.", "give kafka: its schemaRegistryURL, or use the format schemaRegistry"},
-    {"DataSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
-    {"SqlSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
+    {"DataSource",
+     "use drom.postgres, drom.mysql, drom.sqlserver, drom.sqlite, or drom.jdbc with a JDBC url"},
+    {"SqlSource",
+     "use drom.postgres, drom.mysql, drom.sqlserver, drom.sqlite, or drom.jdbc with a JDBC url"},
     {"ConnectionFactory", "use drom.amqp if the broker speaks AMQP 1.0, or drom.rabbitmq"},
     {"Idempotent", "use drom.sqlIdempotentRepository, which survives a restart"},
     {"MessageIdRepository", "use drom.sqlIdempotentRepository"},
@@ -78,8 +79,6 @@ const FormatInfo* format_of_type(const Registry& registry, std::string_view type
 }
 
 catalog::Report unknown_bean_type(const Registry& registry, const std::string& type) {
-  if (sql::names_sql_server(type))
-    return {"E0408", sql::no_sql_server().what, sql::no_sql_server().hint, LoadCause::replaceable};
   if (type.starts_with("drom.") || type.find('.') == std::string::npos)
     return {"E0408", "unknown bean type '" + type + "'", bean_type_hint(type, registry)};
   std::string hint =

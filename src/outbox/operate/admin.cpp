@@ -19,9 +19,10 @@ namespace {
 
 using sql::Dialect;
 
-constexpr const char* kListColumns =
-    "v.id, v.event_id, v.key, v.type, v.state, v.attempts, v.created_at, v.available_at, "
-    "v.next_attempt_at, v.sent_at, v.last_error";
+std::string list_columns(const Syntax& syntax) {
+  return "SELECT v.id, v.event_id, " + key_sql(syntax, "v") +
+         ", v.type, v.state, v.attempts, v.created_at, v.available_at, v.next_attempt_at, v.sent_at, v.last_error";
+}
 
 std::vector<Object> objects(const sql::Rows& rows) {
   std::vector<Object> out;
@@ -143,7 +144,8 @@ async<Result<Backlog>> backlog(sql::Database& database, TableShape shape) {
 async<Result<bool>> has_relay(sql::Database& database, std::string table) {
   const Syntax& syntax = Syntax::of(database.dialect());
   std::string text = "SELECT 1 FROM drom_lease WHERE resource = " + syntax.cast("$1", "text") +
-                     " AND owner <> '' AND NOT " + syntax.is_past("expires_at") + syntax.limit(1);
+                     " AND owner <> '' AND NOT " + syntax.is_past("expires_at") +
+                     syntax.any_order() + syntax.limit(1);
   const std::string bare = table.substr(0, table.find(':'));  // of a log_resource()
   const Result<std::string> prefix = co_await sql::lease_prefix_in_use(database, bare, bare);
   if (!prefix) co_return prefix.error();
@@ -185,7 +187,7 @@ async<Result<std::vector<Object>>> list(sql::Database& database, TableShape shap
   add_selection(syntax, where, selection);
   if (selection.state.empty() && selection.ids.empty() && selection.event_id.empty())
     where.add("v.state <> 'sent'");
-  std::string text = std::string("SELECT ") + kListColumns + ", CASE WHEN v.state = 'due' THEN " +
+  std::string text = list_columns(syntax) + ", CASE WHEN v.state = 'due' THEN " +
                      blocker_sql(syntax, shape, "NOT " + syntax.is_past("w.next_attempt_at")) +
                      " END AS waits_for" + from_view(syntax, shape) + where.text + " ORDER BY " +
                      view_columns(shape).place +
@@ -199,8 +201,7 @@ async<Result<Object>> show(sql::Database& database, TableShape shape, Selection 
   const Syntax& syntax = Syntax::of(database.dialect());
   Where where;
   add_selection(syntax, where, selection);
-  std::string text = std::string("SELECT ") + kListColumns +
-                     ", v.bucket, v.headers, v.payload, v.payload_bytes" +
+  std::string text = list_columns(syntax) + ", v.bucket, v.headers, v.payload, v.payload_bytes" +
                      from_view(syntax, shape) + where.text + " ORDER BY v.id" + syntax.limit(1);
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
   if (!rows) co_return std::move(rows.error());

@@ -8,7 +8,7 @@ namespace {
 class ForeignStores : public StoresFixture {
  protected:
   void create_mapped(const std::string& id, const std::string& payload) {
-    const std::string time = postgres() ? "timestamptz" : mysql() ? "datetime(3)" : "TEXT";
+    const std::string time = postgres() ? "timestamptz" : like_mysql() ? "datetime(3)" : "TEXT";
     run("CREATE TABLE messages (id " + id + " PRIMARY KEY, owner varchar(20), body " + payload +
         ", made " + time + ", sent " + time + ", traceparent varchar(60))");
     options_ = {{"format", "mapped"},   {"table", "messages"},     {"idColumn", "id"},
@@ -17,7 +17,11 @@ class ForeignStores : public StoresFixture {
     prepare();
   }
   void create_with_guids(const std::string& payload = "text") {
-    create_mapped(postgres() ? "uuid" : mysql() ? "char(36)" : "TEXT", payload);
+    create_mapped(sqlserver()    ? "uniqueidentifier"
+                  : postgres()   ? "uuid"
+                  : like_mysql() ? "char(36)"
+                                 : "TEXT",
+                  payload);
   }
   void prepare() {
     shape_ =
@@ -97,10 +101,11 @@ TEST_P(ForeignStores, AReplayClearsTheMark) {
 }
 
 TEST_P(ForeignStores, OnlyTheSentValueOfAStatusIsReplayed) {
+  if (babelfish()) GTEST_SKIP() << "Babelfish cannot write bytes in hexadecimal";
   run("CREATE TABLE messages (id " +
-      std::string(postgres() ? "uuid"
-                  : mysql()  ? "binary(16)"
-                             : "BLOB") +
+      std::string(postgres()     ? "uuid"
+                  : like_mysql() ? "binary(16)"
+                                 : "BLOB") +
       " PRIMARY KEY, body text, state varchar(10))");
   options_ = {{"format", "mapped"},      {"table", "messages"},     {"idColumn", "id"},
               {"payloadColumn", "body"}, {"statusColumn", "state"}, {"dueValues", "NEW"},
@@ -120,7 +125,7 @@ TEST_P(ForeignStores, OnlyTheSentValueOfAStatusIsReplayed) {
 }
 
 TEST_P(ForeignStores, AnEditThatAColumnWouldChangeIsRefused) {
-  create_mapped("bigint", postgres() ? "varchar(5)" : mysql() ? "char(5)" : "NUMERIC");
+  create_mapped("bigint", postgres() ? "varchar(5)" : like_mysql() ? "char(5)" : "NUMERIC");
   add_message(Phase::dead, "a");
   testing::WorkClient orders = client();
   work::StoredMessage with_header{"{}"};
@@ -143,7 +148,7 @@ TEST_P(ForeignStores, AnEventOfDebeziumIsMendedButNotReplayed) {
   testing::WorkClient orders = client();
   const std::string id = orders.item("a").id;
   EXPECT_EQ(orders.refusal({"replay", {id}, "ann"}).kind, ErrorKind::data);
-  if (!sqlite()) {
+  if (!sqlite() && !sqlserver()) {
     EXPECT_EQ(orders.refusal({"edit", {id}, "ann", "", work::StoredMessage{"{"}}).kind,
               ErrorKind::data);
   }

@@ -111,22 +111,24 @@ std::string OutboxWork::from(bool in_log, const std::string& condition) const {
   TableShape shape = shape_;
   if (in_log) shape.sql_table = log_as_table(shape.table).table;
   std::string more = ", " + text_sql(syntax_, table_.trace, "t") + " AS trace, ";
-  if (shape.foreign())
-    more += "coalesce(" + unsent_sql(syntax_, shape, "t") + ", false) AS unsent, false AS expired";
-  else
-    more += "t.status <> 'sent' AS unsent, (t.expires_at IS NOT NULL AND " +
-            syntax_.is_past("t.expires_at") + ") AS expired";
+  const std::string unsent =
+      shape.foreign() ? unsent_sql(syntax_, shape, "t") : "t.status <> 'sent'";
+  const std::string expired =
+      shape.foreign() ? "1 = 0" : "t.expires_at IS NOT NULL AND " + syntax_.is_past("t.expires_at");
+  more += "CASE WHEN " + unsent + " THEN 1 ELSE 0 END AS unsent, CASE WHEN " + expired +
+          " THEN 1 ELSE 0 END AS expired";
   return " FROM " + view_sql(syntax_, shape, condition, more) + " AS v";
 }
 
 std::string OutboxWork::phase_sql() {
-  return "CASE WHEN NOT v.unsent THEN 'done' WHEN v.state = 'dead' THEN 'dead' WHEN v.state = 'parked' "
+  return "CASE WHEN v.unsent = 0 THEN 'done' WHEN v.state = 'dead' THEN 'dead' WHEN v.state = 'parked' "
          "THEN 'parked' WHEN v.next_attempt_at IS NOT NULL THEN 'retrying' WHEN v.state = 'waiting' "
          "THEN 'scheduled' ELSE 'due' END";
 }
 
 std::string OutboxWork::select_list(bool in_log, bool with_payload) const {
-  return "SELECT v.id, v.event_id, v.key, v.type, v.state, v.attempts, v.created_at, v.available_at, "
+  return "SELECT v.id, v.event_id, " + key_sql(syntax_, "v") +
+         ", v.type, v.state, v.attempts, v.created_at, v.available_at, "
          "v.next_attempt_at, v.sent_at, v.last_error, v.headers, v.trace, v.expired, " +
          columns_.entry + " AS entry, " + phase_sql() +
          " AS phase, CASE WHEN v.state = 'due' THEN " +
@@ -154,7 +156,7 @@ WorkRows OutboxWork::to_rows(const sql::Rows& rows, bool in_log) const {
     row.number = sql::integer(*row.columns.find("id"));
     row.entry = *row.columns.find("entry");
     row.in_log = in_log;
-    row.expired = text("expired") == "true" || text("expired") == "1";
+    row.expired = text("expired") == "1";
     work::Item& item = row.item;
     item.event_id = text("event_id");
     item.id = std::string(in_log ? kInLog : "") + item_id(shape_, row.number, item.event_id);
@@ -253,7 +255,7 @@ async<Result<void>> OutboxWork::explain_waits(WorkRows& rows) {
   if (!shape_.by_name() || blockers.empty()) co_return Result<void>();
   // drom_trouble has only the hashes of their names.
   sql::Command command{"SELECT v.id, v.event_id" + from(false, unsent_sql(syntax_, shape_, "t")) +
-                           " WHERE " + syntax_.in_ids("v.id", "$1") +
+                           " WHERE " + syntax_.in_ids("v.id", "$1") + syntax_.any_order() +
                            syntax_.limit(syntax_.cast("$2", "bigint")),
                        {sql::id_list(syntax_.dialect, blockers), int64_t{std::ssize(blockers)}}};
   const Result<sql::Rows> found = co_await read(std::move(command));

@@ -11,23 +11,26 @@
 namespace drom::outbox {
 namespace {
 
-constexpr int64_t kChunk = 5000;
 constexpr milliseconds kPause{20};
+
+size_t chunk_rows(const sql::Database& database) {
+  return std::min<size_t>(5000, Syntax::of(database.dialect()).rows_per_write);
+}
 
 std::string park_statement(const Syntax& syntax, const TableShape& shape) {
   return syntax.fill(
-      R"(INSERT INTO drom_trouble (resource, row_id, {key_name}, status, next_attempt_at)
-SELECT '{resource}', {id}, {key}, 'parked', {never} FROM {table} AS t WHERE {ids} AND {unsent} {on_conflict})",
-      {{"key_name", syntax.quoted("key")},
-       {"resource", shape.trouble_name()},
+      syntax.upsert(
+          {"drom_trouble",
+           "resource, row_id, " + key_sql(syntax, "") + ", status, next_attempt_at",
+           "SELECT '{resource}', {id}, {key}, 'parked', {never} FROM {table} AS t WHERE {ids} AND {unsent}",
+           "resource, row_id",
+           {"status", "next_attempt_at"}}),
+      {{"resource", shape.trouble_name()},
        {"key", text_sql(syntax, shape.key, "t")},
        {"never", syntax.never()},
        {"table", shape.sql_table},
        {"ids", is_listed(syntax, listed_rows(syntax, shape, "t"))},
        {"unsent", still_unsent_sql(syntax, shape, "t")},
-       {"on_conflict", syntax.on_conflict("resource, row_id") +
-                           " status = " + syntax.inserted("status") +
-                           ", next_attempt_at = " + syntax.inserted("next_attempt_at")},
        {"id", id_sql(syntax, shape, "t")}});
 }
 
@@ -46,7 +49,7 @@ async<Result<sql::Rows>> next_rows(sql::Database& database, const TableShape& sh
   std::string text = "SELECT " + syntax.age_ms("v.created_at") + ", " + columns.entry +
                      ", v.fingerprint FROM " + view + " AS v" + where.text + " AND " +
                      columns.lookup + " IS NOT NULL ORDER BY " + columns.lookup +
-                     syntax.limit(kChunk);
+                     syntax.limit(chunk_rows(database));
   return database.execute(std::move(text), std::move(where.params));
 }
 
@@ -94,7 +97,7 @@ async<Result<Swept>> sweep(sql::Database& database, Clock& clock, TableShape sha
     Result<int64_t> done = co_await apply(database, shape, statements, chunk->rows);
     if (!done) co_return std::move(done.error());
     out.rows += *done;
-    if (std::ssize(chunk->rows) < kChunk) co_return out;
+    if (chunk->rows.size() < chunk_rows(database)) co_return out;
     co_await clock.sleep(kPause);
   }
 }

@@ -24,7 +24,7 @@ void add_selection(const Syntax& syntax, Where& where, const Selection& selectio
   if (!selection.ids.empty())
     where.add(syntax.in_ids("v.id", where.bind(id_list(syntax.dialect, selection.ids))));
   if (!selection.key.empty())
-    where.add("v.key = " + syntax.cast(where.bind(selection.key), "text"));
+    where.add(syntax.same(key_sql(syntax, "v"), syntax.cast(where.bind(selection.key), "text")));
   if (!selection.type.empty())
     where.add("v.type = " + syntax.cast(where.bind(selection.type), "text"));
   if (selection.state == "retrying")
@@ -43,17 +43,16 @@ void add_selection(const Syntax& syntax, Where& where, const Selection& selectio
 }
 
 std::string blocker_sql(const Syntax& syntax, const TableShape& shape, const std::string& waits) {
+  const std::string indexed = shape.foreign() ? "key" : OutboxSql::of(syntax).waiting_key();
+  const std::string of_key = syntax.same("w." + syntax.quoted(indexed), key_sql(syntax, "v")) +
+                             " AND " + syntax.whole(key_sql(syntax, "w")) + " <> " +
+                             syntax.whole("''");
   if (shape.foreign())
     return "(SELECT min(w.row_id) FROM drom_trouble AS w WHERE w.resource = '" +
-           shape.trouble_name() + "' AND w." + syntax.quoted("key") + " = v." +
-           syntax.quoted("key") + " AND w." + syntax.quoted("key") +
-           " <> '' AND w.status <> 'dead' AND w.row_id " + (shape.by_name() ? "<>" : "<") +
-           " v.id AND " + waits + ")";
-
-  return "(SELECT min(w.id) FROM " + shape.sql_table + " AS w WHERE w." +
-         OutboxSql::of(syntax).waiting_key() + " = v." + syntax.quoted("key") + " AND w." +
-         syntax.quoted("key") + " <> '' AND w.next_attempt_at IS NOT NULL AND w.id < v.id AND " +
-         waits + ")";
+           shape.trouble_name() + "' AND " + of_key + " AND w.status <> 'dead' AND w.row_id " +
+           (shape.by_name() ? "<>" : "<") + " v.id AND " + waits + ")";
+  return "(SELECT min(w.id) FROM " + shape.sql_table + " AS w WHERE " + of_key +
+         " AND w.next_attempt_at IS NOT NULL AND w.id < v.id AND " + waits + ")";
 }
 
 bool is_guid(std::string_view text) {

@@ -81,7 +81,7 @@ async<Result<bool>> is_created(sql::Database& database, std::string table) {
   const Syntax& syntax = Syntax::of(database.dialect());
   Result<bool> there = co_await sql::table_exists(database, table);
   if (!there || *there || !syntax.catalog.no_such_table) co_return there;
-  sql::Command command{"SELECT 1 FROM " + table + syntax.limit("0"), {}};
+  sql::Command command{"SELECT 1 FROM " + table + " WHERE 1 = 0", {}};
   const Result<sql::Rows> probe = co_await database.run(std::move(command));
   if (!probe && probe.error().type != syntax.catalog.no_such_table()) co_return probe.error();
   co_return probe.ok();

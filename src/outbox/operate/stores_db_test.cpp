@@ -257,7 +257,7 @@ TEST_P(OutboxStores, ACountIsExactOrSaysThatItIsNot) {
   add_many(Phase::due, 10'000);
   EXPECT_EQ(shown_count(orders, Phase::due), "10000+");
   EXPECT_EQ(shown_count(orders, Phase::scheduled), "0+");
-  EXPECT_EQ(shown_count(orders, Phase::done), mysql() ? "1500" : "999+");
+  EXPECT_EQ(shown_count(orders, Phase::done), like_mysql() ? "1500" : "999+");
   EXPECT_EQ(shown_count(orders, Phase::dead), "1");
 }
 
@@ -270,7 +270,7 @@ TEST_P(OutboxStores, ALargeTableIsReadInBoundedParts) {
   add(Phase::parked, "b");
   add(Phase::dead, "c");
   testing::WorkClient orders = client();
-  EXPECT_EQ(shown_count(orders, Phase::done), mysql() ? "10000+" : "1997+");
+  EXPECT_EQ(shown_count(orders, Phase::done), like_mysql() ? "10000+" : "1997+");
   EXPECT_EQ(shown_count(orders, Phase::dead), "2");
   const work::Page open = orders.page({});
   EXPECT_EQ(open.items.size(), 3U);

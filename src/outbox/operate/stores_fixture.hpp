@@ -61,7 +61,7 @@ class StoresFixture : public ForeignDb {
   }
   // A table of the numbers `seq` from 1.
   std::string numbers(int count) const {
-    if (mysql()) return series(count);
+    if (like_mysql()) return series(count);
     if (postgres()) return "generate_series(1, " + std::to_string(count) + ") AS seq";
     return "(WITH RECURSIVE c(seq) AS (SELECT 1 UNION ALL SELECT seq + 1 FROM c WHERE seq < " +
            std::to_string(count) + ") SELECT seq FROM c) AS n";

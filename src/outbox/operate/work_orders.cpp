@@ -174,9 +174,9 @@ async<Result<void>> OutboxWork::rewrite(sql::Transaction& transaction,
   if (!changes) co_return changes.error();
   if (changes->empty()) co_return Result<void>();
   std::vector<sql::Command> commands;
-  commands.push_back(
-      {update_listed(syntax_, shape_.sql_table, listed_rows(syntax_, shape_, ""), *changes, "true"),
-       std::move(values.params)});
+  commands.push_back({update_listed(syntax_, shape_.sql_table, listed_rows(syntax_, shape_, ""),
+                                    *changes, "1 = 1"),
+                      std::move(values.params)});
   commands.push_back({"SELECT v.payload, v.payload_bytes" +
                           from(false, is_listed(syntax_, listed_rows(syntax_, shape_, "t"))),
                       {rows}});
@@ -231,8 +231,12 @@ async<Result<OutboxWork::Outcome>> OutboxWork::attempt(work::Order order, bool r
   if (const Piece<0>& follow = OutboxSql::of(syntax_).follow_indexes)
     commands.push_back({follow(), {}});
   // A lock needs the grant to update, which the login for a table without a sent mark can lack.
+  Column written = shape_.sent ? shape_.sent : shape_.status ? shape_.status : shape_.payload;
+  if (!shape_.foreign()) written = {"attempts"};
   if (!syntax_.single_writer && (edits || !shape_.foreign() || shape_.marks()))
-    commands.push_back({lock_listed(syntax_, shape_.sql_table, named_rows("")), names});
+    commands.push_back(
+        {lock_listed(syntax_, shape_.sql_table, named_rows(""), column_sql(syntax_, written, "")),
+         names});
   commands.push_back(
       {select_list(false, edits) + from(false, is_listed(syntax_, named_rows("t"))), names});
   Result<std::vector<sql::Rows>> results = co_await transaction.execute_all(std::move(commands));

@@ -40,8 +40,9 @@ std::string time_bound(const Syntax& syntax, const char* sign, WallTime time, Wh
 
 // Sorts the rows of a table without a counter by their time of creation, and is unique.
 std::string place_sql(const Syntax& syntax) {
-  const std::string time = "coalesce(" + syntax.as_text("v.place") + ", '')";
-  return OutboxSql::of(syntax).sort_key(time, "v.entry");
+  const OutboxSql& own = OutboxSql::of(syntax);
+  const sql::Piece<1>& text = own.time_text ? own.time_text : syntax.as_text;
+  return own.sort_key("coalesce(" + text("v.place") + ", '')", "v.entry");
 }
 
 // Over the rows `d`: the age of the oldest one that should move, then the count of each phase, and
@@ -135,21 +136,23 @@ std::vector<WorkLane> OutboxWork::lanes_for(std::optional<Phase> phase, bool sea
 }
 
 void OutboxWork::add_filter(const work::Query& query, Where& where) const {
-  const auto equals = [&](const char* column, const std::string& text) {
-    return std::string(column) + " = " + syntax_.cast(where.bind(store_key(text)), "text");
+  const std::string key = key_sql(syntax_, "v");
+  const auto equals = [&](const std::string& column, const std::string& text) {
+    return syntax_.same(column, syntax_.cast(where.bind(store_key(text)), "text"));
   };
   if (!query.text.empty()) {
-    std::string any = equals("v.key", query.text);
+    std::string any = equals(key, query.text);
     any += " OR " + is_event(syntax_, where, query.text);
     if (const std::optional<int64_t> id = Value(query.text).to_int();
         id && std::to_string(*id) == query.text)
       any += " OR v.id + 0 = " + syntax_.cast(where.bind(*id), "bigint");
     where.add("(" + any + ")");
   }
-  if (!query.key.empty()) where.add(equals("v.key", query.key));
+  if (!query.key.empty()) where.add(equals(key, query.key));
   if (!query.search.empty())
-    where.add("replace(lower(v.key), lower(" +
-              syntax_.cast(where.bind(store_key(query.search)), "text") + "), '') <> lower(v.key)");
+    where.add("replace(lower(" + key + "), lower(" +
+              syntax_.cast(where.bind(store_key(query.search)), "text") + "), '') <> lower(" + key +
+              ")");
   if (!query.type.empty()) where.add(equals("v.type", query.type));
   if (query.from) where.add(time_bound(syntax_, " >= ", *query.from, where));
   if (query.to) where.add(time_bound(syntax_, " < ", *query.to, where));
@@ -186,7 +189,8 @@ async<Result<Value>> OutboxWork::edge_of(WorkLane lane, Value after, bool backwa
 async<Result<bool>> OutboxWork::has_few(WorkLane lane) {
   sql::Command command{"SELECT 1 FROM " +
                            (lane.in_log ? log_as_table(shape_.table).table : shape_.sql_table) +
-                           " AS t WHERE " + lane.few + syntax_.row_after(std::to_string(kWalkMax)),
+                           " AS t WHERE " + lane.few + syntax_.any_order() +
+                           syntax_.row_after(std::to_string(kWalkMax)),
                        {}};
   const Result<sql::Rows> found = co_await read(std::move(command));
   if (!found) co_return found.error();
@@ -348,7 +352,7 @@ async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
   const bool single = lane.phases.size() == 1;
   std::string condition = lane.few.empty() ? lane.walk : lane.few;
   if (lane.trouble)
-    condition = "x.status IS NOT NULL AND " + unsent_sql(syntax_, shape_, "t") + " IS TRUE";
+    condition = "x.status IS NOT NULL AND " + syntax_.is_true(unsent_sql(syntax_, shape_, "t"));
   const bool exact = single && !condition.empty();  // an index has just these rows
   const bool walks = !exact && lane.few.empty() && !lane.trouble;
   const int64_t enough = walks && covers(lane, Phase::done) ? kSentCountMax : work::kCountMax;
@@ -359,22 +363,22 @@ async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
   const std::string sums = sums_sql(syntax_, lane, exact);
   std::string columns =
       phase_sql() + " AS phase" + (covers(lane, Phase::due) ? ", v.created_at" : "");
-  if (covers(lane, Phase::done)) columns = "CASE WHEN NOT v.unsent THEN 'done' END AS phase";
+  if (covers(lane, Phase::done)) columns = "CASE WHEN v.unsent = 0 THEN 'done' END AS phase";
   if (exact) columns = "1 AS phase";
   work::Counts out;
   for (const bool last : {false, true}) {
     Where where;
     if (walks) where.add(beyond(columns_.lookup, last ? " > " : " <= ", *edge, where));
-    sql::Command command{"SELECT " + sums + " FROM (SELECT " + columns +
-                             from(lane.in_log, condition) + where.text +
-                             (walks ? " ORDER BY " + columns_.lookup + (last ? " DESC" : "") : "") +
-                             syntax_.limit(std::to_string(limit)) + ") AS d",
-                         std::move(where.params)};
+    sql::Command command{
+        "SELECT " + sums + " FROM (SELECT " + columns + from(lane.in_log, condition) + where.text +
+            (walks ? " ORDER BY " + columns_.lookup + (last ? " DESC" : "") : syntax_.any_order()) +
+            syntax_.limit(std::to_string(limit)) + ") AS d",
+        std::move(where.params)};
     // Skipping rows is cheaper than counting them.
     if (exact)
       command.sql = "SELECT NULL, coalesce((SELECT " + std::to_string(limit) +
-                    from(lane.in_log, condition) + syntax_.row_after(std::to_string(limit - 1)) +
-                    "), (" + command.sql + "))";
+                    from(lane.in_log, condition) + syntax_.any_order() +
+                    syntax_.row_after(std::to_string(limit - 1)) + "), (" + command.sql + "))";
     const Result<sql::Rows> found = co_await read(std::move(command));
     if (!found) co_return found.error();
     const List& row = found->rows.at(0);

@@ -33,7 +33,8 @@ BlockedRows::BlockedRows(sql::Database& database, Clock& clock, const TableShape
       table_(shape.sql_table),
       failed_keys_(syntax_.fill(
           "SELECT DISTINCT {key} FROM {table} AS t WHERE t.next_attempt_at IS NOT NULL AND {key} > ''",
-          {{"key", "t." + OutboxSql::of(syntax_).waiting_key()}, {"table", table_}})) {}
+          {{"key", "t." + syntax_.quoted(OutboxSql::of(syntax_).waiting_key())},
+           {"table", table_}})) {}
 
 async<Result<Texts>> BlockedRows::column(std::string text, List params) {
   const Result<sql::Rows> rows = co_await database_.execute(std::move(text), std::move(params));
@@ -75,6 +76,8 @@ async<Result<void>> BlockedRows::advance_horizon() {
 
 async<Result<std::optional<BlockedRows::Jump>>> BlockedRows::survey(const ReadRequest& read) {
   std::optional<Jump> out;
+  const OutboxSql& own = OutboxSql::of(syntax_);
+  if (!syntax_.single_writer && !own.lock_range && !own.writers) co_return out;
   Result<Texts> keys = co_await column(failed_keys_ + syntax_.limit(kKeysMax + 1), List());
   if (!keys) co_return keys.error();
   const std::string due = " FROM " + table_ + " AS t WHERE t.status = 'due'";

@@ -89,7 +89,9 @@ TEST_P(BlockedRowsDb, ReadsJumpOverTheBlockedRowsUntilTheirKeyIsFree) {
 
 std::vector<Place> claim_places() {
   std::vector<Place> out = places();
-  std::erase_if(out, [](const Place& place) { return place.mode != Mode::claim; });
+  std::erase_if(out, [](const Place& place) {
+    return place.mode != Mode::claim || place.dialect == sql::Dialect::sqlserver;
+  });
   return out;
 }
 

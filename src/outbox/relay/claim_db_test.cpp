@@ -76,7 +76,7 @@ class OutboxDb : public testing::SqlTest {
     harness.run(pump.consumer->close());
     pump.consumer.reset();
   }
-  std::string key() const { return mysql() ? "`key`" : "key"; }  // a word of MySQL's own
+  std::string key() const { return like_mysql() ? "`key`" : "key"; }  // a word of MySQL's own
   int64_t in_state(const std::string& state) {
     return number("SELECT count(*) FROM outbox_x WHERE status = '" + state + "'");
   }
@@ -281,8 +281,9 @@ TEST_P(OutboxDb, AWriterWakesTheRelayAtOnce) {
 }
 
 TEST_P(OutboxDb, ALargeBacklogInOneBatchNeverBlocksItsOwnMarks) {  // C02
-  run(mysql() ? "INSERT INTO outbox_x (`key`, payload) SELECT concat('k', seq % 50), 'p' FROM " +
-                    series(2000)
+  run(like_mysql()
+          ? "INSERT INTO outbox_x (`key`, payload) SELECT concat('k', seq % 50), 'p' FROM " +
+                series(2000)
       : postgres() ? "INSERT INTO outbox_x (key, payload) SELECT 'k' || i % 50, 'p' FROM "
                      "generate_series(1, 2000) AS i"
                    : "INSERT INTO outbox_x (key, payload) WITH RECURSIVE n(i) AS (SELECT 1 UNION "
@@ -586,7 +587,7 @@ TEST_P(OutboxDb, PurgesOldSentRowsAndNothingElse) {
   ASSERT_TRUE(wait_for(10));
   EXPECT_TRUE(all_sent());
   stop(pump);
-  run(mysql()      ? "UPDATE outbox_x SET sent_at = utc_timestamp() - INTERVAL 2 DAY WHERE id <= 6"
+  run(like_mysql() ? "UPDATE outbox_x SET sent_at = utc_timestamp() - INTERVAL 2 DAY WHERE id <= 6"
       : postgres() ? "UPDATE outbox_x SET sent_at = now() - interval '2 days' WHERE id <= 6"
                    : "UPDATE outbox_x SET sent_at = datetime('now', '-2 days') WHERE id <= 6");
   run("UPDATE outbox_x SET status = 'dead' WHERE id = 1");
@@ -656,8 +657,8 @@ TEST_P(OutboxServerDb, AFrozenRelayIsReplacedAfterItsLeaseAndRefusedWhenItWakes)
   EXPECT_TRUE(all_sent());
   expect_key_order();
   // The zombie finishes its work; nothing it says counts any more.
-  run("UPDATE outbox_x SET status = 'due', available_at = now() + interval " +
-      std::string(mysql() ? "1 hour" : "'1 hour'") + " WHERE id = 1");
+  run("UPDATE outbox_x SET status = 'due', available_at = " +
+      Syntax::of(GetParam()).after_ms("3600000") + " WHERE id = 1");
   one.hold = false;
   std::vector<Receipt> receipts;
   for (Exchange& exchange : one.held) {
@@ -675,7 +676,7 @@ TEST_P(OutboxServerDb, AFrozenRelayIsReplacedAfterItsLeaseAndRefusedWhenItWakes)
 }
 
 TEST_P(OutboxServerDb, ADeadOwnersLeaseRunsOut) {
-  run(mysql()
+  run(like_mysql()
           ? "INSERT INTO drom_lease SELECT 'outbox_x', seq - 1, 'dead', 41, utc_timestamp(3) + "
             "INTERVAL 400000 MICROSECOND FROM " +
                 series(64)
@@ -732,7 +733,7 @@ TEST_P(OutboxServerDb, ARowThatBecomesVisibleLateIsNotSkipped) {  // C01
 // As a join with the leases, of which the planner expects few, all ids would be looked up once for
 // each of 64 buckets.
 TEST_P(OutboxServerDb, MarksGoThroughTheirIdsOnce) {
-  if (mysql()) GTEST_SKIP() << "there the statement says which table comes first";
+  if (like_mysql()) GTEST_SKIP() << "there the statement says which table comes first";
   const Statements statements =
       make_statements(database->dialect(), options.table, SentPolicy::mark);
   std::vector<sql::Command> commands;

@@ -4,6 +4,7 @@
 
 #include "sql/column.hpp"
 #include "sql/driver.hpp"
+#include "sql/leases.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -29,14 +30,10 @@ int64_t row_of(const Exchange& exchange) {
 
 // $1 resource, $2 rows, $3 crashes if the process dies now, $4 life in ms.
 std::string note_statement(const Syntax& syntax) {
-  return syntax.fill(
-      "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at) SELECT DISTINCT "
-      "$1{text}, j.value, '', $3{bigint}, {expires} FROM {rows} WHERE true {on_conflict} token = "
-      "{token}, expires_at = {expires}",
-      {{"rows", syntax.ids_table("$2", "j", "int")},
-       {"expires", syntax.after_ms("$4")},
-       {"on_conflict", syntax.on_conflict("resource, bucket")},
-       {"token", syntax.inserted("token")}});
+  const std::string rows = "SELECT DISTINCT $1{text}, j.value, '', $3{bigint}, " +
+                           syntax.after_ms("$4") + " FROM " + syntax.ids_table("$2", "j", "int") +
+                           " WHERE 1 = 1";
+  return syntax.fill(sql::upsert_lease(syntax, rows, {"token", "expires_at"}));
 }
 
 }  // namespace

@@ -66,10 +66,11 @@ TEST_P(ForeignRelayDb, ARowWhoseTargetRefusesEverythingWaitsAndTheOthersPassIt) 
 // --- several relays -----------------------------------------------------------------------------
 
 TEST_P(ForeignServerDb, TwoRelaysShareTheKeysAndSendEachRowOnce) {
-  run(mysql() ? "CREATE TABLE events (id bigint AUTO_INCREMENT PRIMARY KEY, key varchar(100), "
-                "payload text, sent_at datetime(3))"
-              : "CREATE TABLE events (id bigserial PRIMARY KEY, key text, payload text, sent_at "
-                "timestamptz)");
+  run(like_mysql()
+          ? "CREATE TABLE events (id bigint AUTO_INCREMENT PRIMARY KEY, key varchar(100), "
+            "payload text, sent_at datetime(3))"
+          : "CREATE TABLE events (id bigserial PRIMARY KEY, key text, payload text, sent_at "
+            "timestamptz)");
   const OptionList options = {
       {"format", "mapped"}, {"table", "events"}, {"keyColumn", "key"}, {"sentColumn", "sent_at"}};
   start(options);
@@ -84,10 +85,10 @@ TEST_P(ForeignServerDb, TwoRelaysShareTheKeysAndSendEachRowOnce) {
       becomes("SELECT min(n) FROM (SELECT count(*) AS n FROM drom_lease WHERE bucket >= 0 "
               "AND owner <> '' GROUP BY owner HAVING count(*) < 64) AS c",
               32));
-  run(mysql() ? "INSERT INTO events (key, payload) SELECT concat('k', seq % 40), seq FROM " +
-                    series(400)
-              : "INSERT INTO events (key, payload) SELECT 'k' || i % 40, i FROM "
-                "generate_series(1, 400) AS i");
+  run(like_mysql() ? "INSERT INTO events (key, payload) SELECT concat('k', seq % 40), seq FROM " +
+                         series(400)
+                   : "INSERT INTO events (key, payload) SELECT 'k' || i % 40, i FROM "
+                     "generate_series(1, 400) AS i");
   ASSERT_TRUE(wait_for(400));
   EXPECT_TRUE(becomes("SELECT count(*) FROM events WHERE sent_at IS NULL", 0));
   EXPECT_EQ(bodies.size(), 400u);

@@ -25,9 +25,9 @@ TEST_P(ForeignDb, RelaysDebeziumsTableInTheOrderOfItsSequence) {
 
 TEST_P(ForeignDb, AMissingSequenceColumnIsRefusedWithTheDdlThatMendsIt) {
   run("CREATE TABLE outbox_orders (id " +
-      std::string(postgres() ? "uuid"
-                  : mysql()  ? "char(36)"
-                             : "TEXT") +
+      std::string(postgres()     ? "uuid"
+                  : like_mysql() ? "char(36)"
+                                 : "TEXT") +
       " PRIMARY KEY, aggregatetype TEXT, aggregateid TEXT, type TEXT, payload TEXT)");
   const Error error = refusal({{"format", "debezium"}, {"sequenceColumn", "seq"}});
   EXPECT_NE(error.what.find("orders its rows"), std::string::npos);
@@ -72,9 +72,10 @@ TEST_P(ForeignDb, ARowThatFailsWaitsInTheCompanionTableAndHoldsItsKeyBack) {
   const auto insert = [&](const char* key, const char* body) {
     run("INSERT INTO outbox_orders (aggregatetype, aggregateid, type, payload) VALUES ('order', "
         "$1, 't', " +
-            std::string(postgres() ? "to_jsonb($2::text)"
-                        : mysql()  ? "json_quote($2)"
-                                   : "'\"' || $2 || '\"'") +
+            std::string(postgres()    ? "to_jsonb($2::text)"
+                        : sqlserver() ? "concat('\"', $2, '\"')"
+                        : mysql()     ? "json_quote($2)"
+                                      : "'\"' || $2 || '\"'") +
             ")",
         {key, body});
   };
@@ -108,10 +109,11 @@ TEST_P(ForeignDb, AfterTheLastAttemptTheRowIsDeadInTheCompanionTable) {
 TEST_P(ForeignDb, AStatusColumnTellsDueFromSent) {
   run(postgres() ? "CREATE TABLE events (id bigserial PRIMARY KEY, key text, payload text, state "
                    "integer NOT NULL DEFAULT 0)"
-      : mysql()  ? "CREATE TABLE events (id bigint AUTO_INCREMENT PRIMARY KEY, key varchar(100), "
-                   "payload text, state int NOT NULL DEFAULT 0)"
-                 : "CREATE TABLE events (id INTEGER PRIMARY KEY AUTOINCREMENT, key TEXT, payload "
-                   "TEXT, state INTEGER NOT NULL DEFAULT 0)");
+      : like_mysql()
+          ? "CREATE TABLE events (id bigint AUTO_INCREMENT PRIMARY KEY, key varchar(100), "
+            "payload text, state int NOT NULL DEFAULT 0)"
+          : "CREATE TABLE events (id INTEGER PRIMARY KEY AUTOINCREMENT, key TEXT, payload "
+            "TEXT, state INTEGER NOT NULL DEFAULT 0)");
   run("INSERT INTO events (key, payload, state) VALUES ('k', 'a', 0), ('k', 'held', 9), ('k', 'b', "
       "1), ('k', 'old', 2)");
   start({{"format", "mapped"},
@@ -130,7 +132,7 @@ TEST_P(ForeignDb, FlagsHeadersTopicsAndTimesCanBeMapped) {
   run(postgres() ? "CREATE TABLE events (id bigserial PRIMARY KEY, payload bytea, headers jsonb, "
                    "topic text, tenant text, visible_at timestamptz, published boolean NOT NULL "
                    "DEFAULT false)"
-      : mysql()
+      : like_mysql()
           ? "CREATE TABLE events (id bigint AUTO_INCREMENT PRIMARY KEY, payload blob, headers "
             "json, topic varchar(100), tenant varchar(100), visible_at datetime(3), published "
             "boolean NOT NULL DEFAULT false)"
@@ -141,7 +143,7 @@ TEST_P(ForeignDb, FlagsHeadersTopicsAndTimesCanBeMapped) {
       "'t1')",
       {Bytes(std::string("\x01\xff", 2))});
   run("INSERT INTO events (visible_at) VALUES ('2999-01-01T00:00:00" +
-      std::string(mysql() ? "" : "Z") + "')");
+      std::string(like_mysql() ? "" : "Z") + "')");
   start({{"format", "mapped"},
          {"table", "events"},
          {"headersColumn", "headers"},
@@ -154,7 +156,8 @@ TEST_P(ForeignDb, FlagsHeadersTopicsAndTimesCanBeMapped) {
   EXPECT_EQ(seen[0].message.headers.text("a"), "b");
   EXPECT_EQ(seen[0].message.headers.text("tenant"), "t1");
   EXPECT_EQ(seen[0].message.headers.text("outbox.topic"), "news");
-  EXPECT_TRUE(becomes("SELECT count(*) FROM events WHERE published", 1));
+  EXPECT_TRUE(
+      becomes("SELECT count(*) FROM events WHERE published = " + Syntax::of(GetParam()).yes(), 1));
   let_pass(milliseconds(60));
   EXPECT_EQ(bodies.size(), 1u) << "the other row is not visible yet";
 }
@@ -193,7 +196,7 @@ TEST_P(ForeignDb, SentRowsOfOthersArePurgedOnlyWhenAsked) {
   run(postgres()
           ? "UPDATE \"OutboxMessages\" SET \"ProcessedAt\" = now() - interval '3 days' WHERE "
             "\"Id\" = 1"
-      : mysql()
+      : like_mysql()
           ? "UPDATE OutboxMessages SET ProcessedAt = utc_timestamp() - INTERVAL 3 DAY WHERE "
             "Id = 1"
           : "UPDATE OutboxMessages SET ProcessedAt = datetime('now', '-3 days') WHERE Id = 1");

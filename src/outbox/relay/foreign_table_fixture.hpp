@@ -146,7 +146,7 @@ class ForeignDb : public testing::SqlTest {
                      "aggregatetype varchar(255) NOT NULL, aggregateid varchar(255) NOT NULL, type "
                      "varchar(255) NOT NULL, payload jsonb" +
                          more + ")"
-        : mysql()
+        : like_mysql()
             ? "CREATE TABLE outbox_orders (seq bigint NOT NULL AUTO_INCREMENT UNIQUE, id "
               "char(36) NOT NULL DEFAULT (uuid()) PRIMARY KEY, aggregatetype varchar(255) NOT "
               "NULL, aggregateid varchar(255) NOT NULL, type varchar(255) NOT NULL, payload "
@@ -164,12 +164,13 @@ class ForeignDb : public testing::SqlTest {
     run(postgres() ? "CREATE TABLE \"OutboxMessages\" (\"Id\" bigint GENERATED ALWAYS AS IDENTITY "
                      "PRIMARY KEY, \"EventType\" text NOT NULL, \"Payload\" text NOT NULL, "
                      "\"CreatedAt\" timestamp NOT NULL DEFAULT now(), \"ProcessedAt\" timestamp)"
-        : mysql()  ? "CREATE TABLE OutboxMessages (Id bigint AUTO_INCREMENT PRIMARY KEY, EventType "
-                     "varchar(100) NOT NULL, Payload longtext NOT NULL, CreatedAt datetime(3) NOT "
-                     "NULL DEFAULT CURRENT_TIMESTAMP(3), ProcessedAt datetime(3))"
-                   : "CREATE TABLE OutboxMessages (Id INTEGER PRIMARY KEY AUTOINCREMENT, EventType "
-                     "TEXT NOT NULL, Payload TEXT NOT NULL, CreatedAt TEXT NOT NULL DEFAULT "
-                     "CURRENT_TIMESTAMP, ProcessedAt TEXT)");
+        : like_mysql()
+            ? "CREATE TABLE OutboxMessages (Id bigint AUTO_INCREMENT PRIMARY KEY, EventType "
+              "varchar(100) NOT NULL, Payload longtext NOT NULL, CreatedAt datetime(3) NOT "
+              "NULL DEFAULT CURRENT_TIMESTAMP(3), ProcessedAt datetime(3))"
+            : "CREATE TABLE OutboxMessages (Id INTEGER PRIMARY KEY AUTOINCREMENT, EventType "
+              "TEXT NOT NULL, Payload TEXT NOT NULL, CreatedAt TEXT NOT NULL DEFAULT "
+              "CURRENT_TIMESTAMP, ProcessedAt TEXT)");
   }
   void insert_classic(const std::string& payload) {
     run("INSERT INTO \"OutboxMessages\" (\"EventType\", \"Payload\") VALUES ($1, $2)",

@@ -13,10 +13,14 @@ namespace {
 class GuidTableDb : public ForeignDb {
  protected:
   std::string time_type() const {
-    return postgres() ? "timestamptz" : mysql() ? "datetime(6)" : "TEXT";
+    return postgres() ? "timestamptz" : like_mysql() ? "datetime(6)" : "TEXT";
   }
   void create(std::string id = "", const std::string& storage = "") {
-    if (id.empty()) id = postgres() ? "uuid" : mysql() ? "char(36) CHARACTER SET ascii" : "TEXT";
+    if (id.empty())
+      id = sqlserver()    ? "uniqueidentifier"
+           : postgres()   ? "uuid"
+           : like_mysql() ? "char(36) CHARACTER SET ascii"
+                          : "TEXT";
     run("CREATE TABLE events (id " + id +
         " PRIMARY KEY, owner varchar(20), payload text, created " + time_type() + ", sent " +
         time_type() + ")" + (sqlite() ? storage : ""));
@@ -86,7 +90,7 @@ TEST_P(GuidTableDb, MoreRowsOfOneTimeThanOneReadTakesAreSentOnceInStorageOrder) 
     rows += (i > 0 ? ", " : "") + values(expected.back(), 0, "");
   }
   run("INSERT INTO events VALUES " + rows);
-  if (mysql()) std::ranges::reverse(expected);
+  if (like_mysql()) std::ranges::reverse(expected);
   start(options());
   ASSERT_TRUE(wait_for(700));
   EXPECT_TRUE(all_marked());
@@ -96,9 +100,10 @@ TEST_P(GuidTableDb, MoreRowsOfOneTimeThanOneReadTakesAreSentOnceInStorageOrder) 
 TEST_P(GuidTableDb, AnIndexOnMarkerAndTimeNeedsNoSort) {
   create();
   run("CREATE INDEX events_due ON events (sent, created)");
-  const char* const order = postgres() ? R"(t."sent", t."created")"
-                            : mysql()  ? "t.`created`, t.`id`"
-                                       : R"(t."created")";
+  const char* const order = sqlserver()    ? R"(t."created", t."id")"
+                            : postgres()   ? R"(t."sent", t."created")"
+                            : like_mysql() ? "t.`created`, t.`id`"
+                                           : R"(t."created")";
   EXPECT_EQ(resolved().order, order);
   add("second", 2);
   add("first", 1);
@@ -123,8 +128,9 @@ TEST_P(GuidTableDb, IdsOfEveryTypeAreMarked) {
   using Ids = std::vector<std::pair<std::string, std::string>>;
   Ids ids = {{"char(36)", "'it''s \"short\"'"}, {"varchar(40)", "'Zürich'"}, {"numeric(30)", "12"}};
   if (postgres()) ids.emplace_back("bytea", "'\\x00ff'");
-  if (!postgres()) ids.emplace_back(mysql() ? "binary(2)" : "", "x'00ff'");
-  if (mysql()) ids.emplace_back("varchar(9) CHARACTER SET latin1", "'Zürich'");
+  if (!postgres() && !babelfish())  // which cannot write bytes in hexadecimal
+    ids.emplace_back(like_mysql() ? "binary(2)" : "", "x'00ff'");
+  if (like_mysql()) ids.emplace_back("varchar(9) CHARACTER SET latin1", "'Zürich'");
   for (const auto& [type, id] : ids) {
     SCOPED_TRACE(type);
     create(type + " NOT NULL", " WITHOUT ROWID");

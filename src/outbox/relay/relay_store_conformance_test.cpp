@@ -349,6 +349,19 @@ TEST_P(RelayStoreTest, AParkedRowHoldsUpItsKeyForEver) {
   EXPECT_EQ(mark_sent("a", bad), 1u);
 }
 
+TEST_P(RelayStoreTest, KeysThatDifferInCaseOrATrailingBlankAreDifferentKeys) {
+  if (mysql()) GTEST_SKIP() << "its released table ignores trailing blanks";
+  lease("a", kLeaseBuckets);
+  const int64_t first = insert("k"), upper = insert("K"), blank = insert("k ");
+  insert("k");
+  ReadRequest others = everything();
+  others.busy_keys = {"k"};
+  EXPECT_EQ(read("a", others), (std::vector{upper, blank}));
+  read("a");
+  EXPECT_EQ(mark_failed("a", first, FailedMark::To::parked), 0U);
+  EXPECT_EQ(read("a"), (std::vector{upper, blank}));
+}
+
 TEST_P(RelayStoreTest, RowsWithoutAKeyWaitForNobody) {
   lease("a", kLeaseBuckets);
   const int64_t one = insert(""), two = insert("");
@@ -428,6 +441,7 @@ std::vector<StoreKind> kinds() {
 #ifdef DROM_MYSQL
   out.push_back(StoreKind::mariadb);
 #endif
+  if (testing::has_sqlserver()) out.push_back(StoreKind::sqlserver);
   return out;
 }
 

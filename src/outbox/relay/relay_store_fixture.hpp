@@ -44,15 +44,16 @@ class SimulatedStore final : public RelayStore {
   std::string owner_;
 };
 
-enum class StoreKind : uint8_t { simulated, sqlite, postgres, mariadb };
+enum class StoreKind : uint8_t { simulated, sqlite, postgres, mariadb, sqlserver };
 
 inline std::string kind_name(const ::testing::TestParamInfo<StoreKind>& info) {
-  constexpr const char* kNames[] = {"simulated", "sqlite", "postgres", "mariadb"};
+  constexpr const char* kNames[] = {"simulated", "sqlite", "postgres", "mariadb", "sqlserver"};
   return kNames[static_cast<size_t>(info.param)];
 }
 
 inline sql::Dialect dialect_of(StoreKind kind) {
   if (kind == StoreKind::postgres) return sql::Dialect::postgres;
+  if (kind == StoreKind::sqlserver) return sql::Dialect::sqlserver;
   return kind == StoreKind::mariadb ? sql::Dialect::mysql : sql::Dialect::sqlite;
 }
 
@@ -249,7 +250,11 @@ class RelayStoreTest : public testing::SqlFixture, public ::testing::WithParamIn
       return;
     }
     run("DELETE FROM outbox_x WHERE id = " + std::to_string(id));
-    run("UPDATE outbox_x SET id = " + std::to_string(id) + " WHERE id = " + std::to_string(next));
+    const std::string of_next = " WHERE id = " + std::to_string(next);
+    if (!sqlserver()) return void(run("UPDATE outbox_x SET id = " + std::to_string(id) + of_next));
+    run("SET IDENTITY_INSERT outbox_x ON; INSERT INTO outbox_x (id, key, payload) SELECT " +
+        std::to_string(id) + ", key, payload FROM outbox_x" + of_next +
+        "; SET IDENTITY_INSERT outbox_x OFF; DELETE FROM outbox_x" + of_next);
   }
   // As if the row had been sent two hours ago.
   void make_old(int64_t id) {
@@ -258,7 +263,7 @@ class RelayStoreTest : public testing::SqlFixture, public ::testing::WithParamIn
       return;
     }
     run("UPDATE outbox_x SET sent_at = " +
-        std::string(mysql()      ? "utc_timestamp() - INTERVAL 2 HOUR"
+        std::string(like_mysql() ? "utc_timestamp() - INTERVAL 2 HOUR"
                     : postgres() ? "now() - interval '2 hours'"
                                  : "datetime('now', '-2 hours')") +
         " WHERE id = " + std::to_string(id));

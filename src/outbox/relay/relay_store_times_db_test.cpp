@@ -23,12 +23,14 @@ class RelayStoreTimes : public RelayStoreTest {
   }
   Texts never() const {
     if (postgres()) return {"'infinity'", "'9999-12-31'", "'294000-01-01'"};
+    if (sqlserver()) return {"'9999-12-31'", "'9999-12-31T23:59:59Z'"};
     if (mysql()) return {"'2038-01-19 03:14:07'", "'9999-12-31'", "0"};
     return {"'infinity'", "'9999-12-31 23:59:59'", "'9999-12-31T23:59:59Z'", "253402300799",
             "253402300799000"};
   }
   Texts long_ago() const {
     if (postgres()) return {"'-infinity'", "'0044-03-15 BC'", "'1960-01-01'"};
+    if (sqlserver()) return {"'0001-01-01'", "'2020-01-01T12:00:00+02:00'"};
     if (mysql()) return {"'1970-01-01 00:00:01'", "'2020-01-01'"};
     return {"'-infinity'", "'1960-01-01'",  "'2020-01-01 12:00'", "'2020-01-01T12:00:00+02:00'",
             "1577880000",  "1577880000000", "'1577880000'",       "2458850.0"};
@@ -79,10 +81,8 @@ TEST_P(RelayStoreTimes, OtherRowsGoOnBesideOneThatIsNeverDue) {
 TEST_P(RelayStoreTimes, OldSentRowsGoHoweverManyYoungOnesStandBeforeThem) {
   configure(Ordering::key, std::chrono::hours(1));
   lease("a", kLeaseBuckets);
-  const std::string old = mysql()      ? "utc_timestamp() - INTERVAL 2 HOUR"
-                          : postgres() ? "now() - interval '2 hours'"
-                                       : "datetime('now', '-2 hours')";
-  const std::string now = mysql() ? "utc_timestamp()" : postgres() ? "now()" : "datetime('now')";
+  const Syntax& syntax = Syntax::of(database->dialect());
+  const std::string old = syntax.after_ms("-7200000"), now = syntax.now();
   const auto sent = [&](const std::string& at) {
     return write("status, created_at, sent_at", "'sent', " + at + ", " + at);
   };
@@ -137,6 +137,7 @@ std::vector<StoreKind> sql_kinds() {
 #ifdef DROM_MYSQL
   out.push_back(StoreKind::mariadb);
 #endif
+  if (testing::has_sqlserver()) out.push_back(StoreKind::sqlserver);
   return out;
 }
 

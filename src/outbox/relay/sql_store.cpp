@@ -177,18 +177,19 @@ async<LeaseAnswer> OutboxStore::leave(Error* failure) {
 }
 
 std::vector<List> OutboxStore::params_of(const std::vector<SentMark>& marks) const {
-  std::map<int64_t, std::pair<List, std::vector<int64_t>>> by_token;
+  std::map<std::pair<size_t, int64_t>, std::pair<List, std::vector<int64_t>>> by_token;
+  size_t count = 0;
   for (const SentMark& mark : marks) {
-    auto& [entries, fingerprints] = by_token[mark.token];
+    auto& [entries, fingerprints] = by_token[{count++ / syntax_.rows_per_write, mark.token}];
     entries.push_back(entry_of(mark));
     fingerprints.push_back(mark.fingerprint);
   }
   std::vector<List> out;
   out.reserve(by_token.size());
-  for (auto& [token, rows] : by_token) {
+  for (auto& [part, rows] : by_token) {
     std::string read = fingerprint_list(syntax_.dialect, rows.first, rows.second);
     out.push_back({row_list(syntax_.dialect, std::move(rows.first)), leases_.resource(),
-                   options_.owner, token, std::move(read)});
+                   options_.owner, part.second, std::move(read)});
   }
   return out;
 }

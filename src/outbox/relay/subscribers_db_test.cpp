@@ -24,7 +24,7 @@ TEST_P(SubscribersDb, EachGetsEveryEventOnceAlsoThoseThatWereThereBefore) {
 
 TEST_P(SubscribersDb, AnEventIsTheSameToAllOfThem) {
   const std::string log = options.mode == Mode::log ? "_log" : "";
-  run("INSERT INTO outbox_x" + log + " (event_id, " + (mysql() ? "`key`" : "key") +
+  run("INSERT INTO outbox_x" + log + " (event_id, " + (like_mysql() ? "`key`" : "key") +
       ", type, payload, headers, created_at) VALUES ('e1', 'k', 'order.created', '{\"id\": 1}', "
       "'{\"traceparent\": \"00-ab\"}', '2026-01-02 03:04:05')");
   std::map<std::string, std::string> heads;

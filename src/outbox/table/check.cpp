@@ -50,8 +50,8 @@ std::string added_type(const Syntax& syntax, std::string_view column) {
 
 std::string alter(const Syntax& syntax, const CatalogTable& table, std::string_view column,
                   std::string_view type) {
-  return "ALTER TABLE " + table.sql_name + " ADD COLUMN " + syntax.quoted(column) + " " +
-         std::string(type) + ";";
+  return "ALTER TABLE " + table.sql_name + " " + OutboxSql::of(syntax).add_column() + " " +
+         syntax.quoted(column) + " " + std::string(type) + ";";
 }
 
 std::string names(const CatalogTable& table) {
@@ -195,7 +195,9 @@ std::string archive_ddl(const Syntax& syntax, const CatalogTable& table) {
   std::string body = "(\n  ";
   for (const CatalogColumn& column : table.columns)
     if (!column.generated)
-      body += own.archive_column(syntax.quoted(column.name), column.type) + ",\n  ";
+      body += own.archive_column(syntax.quoted(column.name), column.type,
+                                 column.collation.empty() ? "" : " COLLATE " + column.collation) +
+              ",\n  ";
   return syntax.stores.create_table(archive_table(table.sql_name), body + own.archive_end()) +
          ";\n";
 }
@@ -271,6 +273,8 @@ async<Result<void>> probe(sql::Database& database, TableShape shape, SentPolicy 
 
 async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shape, SentPolicy sent,
                                         bool create) {
+  const Result<void> isolated = co_await sql::require_snapshots(database);
+  if (!isolated) co_return isolated.error();
   Result<CatalogTable> table = co_await read_catalog(database, shape.table);
   if (!table) co_return std::move(table.error());
   if (!shape.foreign()) {

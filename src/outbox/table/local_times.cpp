@@ -46,8 +46,8 @@ async<bool> newest_row_is_ahead(sql::Database& database, const TableShape& shape
 }  // namespace
 
 Result<std::string> checked_zone(const std::string& text) {
-  const Result<expr::Regex> form =
-      expr::Regex::compile(R"(UTC|[+-](0\d|1[0-4]):[0-5]\d|[A-Za-z]+(/[\w+-]+){1,2})");
+  const Result<expr::Regex> form = expr::Regex::compile(
+      R"(UTC|[+-](0\d|1[0-4]):[0-5]\d|[A-Za-z]+(/[\w+-]+){1,2}|[A-Z][A-Za-z. -]+ Standard Time)");
   const Result<bool> fits = form->matches_all(text);
   if (fits && *fits) return text;
   return Error(ErrorKind::config, "timeZone: '" + text + "' is no time zone",
@@ -58,7 +58,7 @@ async<Result<void>> require_zone(sql::Database& database, TableShape shape) {
   if (shape.time_zone.empty() || shape.time_zone == "UTC") co_return Result<void>();
   const Syntax& syntax = Syntax::of(database.dialect());
   const std::string time = OutboxSql::of(syntax).time_literal("2020-01-01 00:00:00");
-  std::string text = "SELECT " + syntax.from_zone(time, syntax.zone(shape.time_zone));
+  std::string text = "SELECT " + syntax.zone(shape.time_zone).moment(time, shape.time_zone);
   List none;
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(none));
   if (!rows && !rows.error().refused()) co_return std::move(rows.error());

@@ -11,7 +11,7 @@ class LocalTimesDb : public ForeignDb {
   using Texts = std::vector<std::string>;
 
   void create() {
-    const std::string time = postgres() ? "timestamp" : mysql() ? "datetime" : "TEXT";
+    const std::string time = postgres() ? "timestamp" : like_mysql() ? "datetime" : "TEXT";
     run("CREATE TABLE events (id bigint PRIMARY KEY, payload text, made " + time + ", due " + time +
         ", done " + time + ")");
   }
@@ -61,7 +61,7 @@ TEST_P(LocalTimesDb, FollowTheSummerTimeOfANamedZone) {
   create();
   insert(1, "'2024-01-15 12:00:00'", "NULL");
   insert(2, "'2024-07-15 12:00:00'", "NULL");
-  start(mapping("Europe/Berlin"));
+  start(mapping(sqlserver() ? "W. Europe Standard Time" : "Europe/Berlin"));
   ASSERT_TRUE(wait_for(2));
   Texts created;
   for (const Exchange& event : seen)
@@ -94,7 +94,7 @@ TEST_P(LocalTimesDb, ARowFromTheFutureIsWarnedOfUnlessTheZoneIsNamed) {
 }
 
 TEST_P(LocalTimesDb, ADatabaseInAnotherZoneIsWarnedOf) {
-  if (sqlite()) GTEST_SKIP() << "SQLite has no zone";
+  if (sqlite() || sqlserver()) GTEST_SKIP() << "its sessions have no zone";
   create();
   start(mapping("UTC"));  // creates the relay's tables
   clients_zone = "Europe/Berlin";

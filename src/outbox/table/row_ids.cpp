@@ -54,10 +54,8 @@ std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::str
 std::string fingerprint_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   const OutboxSql& own = OutboxSql::of(syntax);
   std::string out = id_sql(syntax, shape, alias);
-  for (const Column& column : telling_columns(shape)) {
-    const Piece<2>& add = column.kind == ColumnKind::instant ? own.add_instant : own.add_value;
-    out = add(column_sql(syntax, column, alias), out);
-  }
+  for (const Column& column : telling_columns(shape))
+    out = own.add_value(column.kind, column_sql(syntax, column, alias), out);
   return own.fingerprint(out);
 }
 
@@ -67,7 +65,8 @@ std::string was_read(const Syntax& syntax, const TableShape& shape, std::string_
 
 std::string fingerprint_list(sql::Dialect dialect, const List& entries,
                              const std::vector<int64_t>& fingerprints) {
-  if (!OutboxSql::of(Syntax::of(dialect)).join_list) return sql::id_list(dialect, fingerprints);
+  if (!OutboxSql::of(Syntax::of(dialect)).marks_in_pairs)
+    return sql::id_list(dialect, fingerprints);
   List pairs;
   pairs.reserve(entries.size());
   for (size_t i = 0; i < entries.size(); ++i) pairs.emplace_back(List{entries[i], fingerprints[i]});
@@ -113,11 +112,12 @@ std::string update_listed(const Syntax& syntax, const std::string& table, const 
          condition;
 }
 
-std::string lock_listed(const Syntax& syntax, const std::string& table, const Listed& listed) {
+std::string lock_listed(const Syntax& syntax, const std::string& table, const Listed& listed,
+                        const std::string& column) {
   if (const auto join = OutboxSql::of(syntax).join_list)
     return "SELECT 1 FROM " + join(table + " t", listed) + OutboxSql::of(syntax).lock_joined("t");
-  return "SELECT 1 FROM " + table + " WHERE " + is_listed(syntax, listed) + " ORDER BY " +
-         listed.column + syntax.for_update();
+  const std::string order = syntax.for_update ? " ORDER BY " + listed.column : "";
+  return syntax.lock_rows(table, column, " WHERE " + is_listed(syntax, listed) + order);
 }
 
 std::string row_list(sql::Dialect dialect, List entries) {

@@ -25,7 +25,7 @@ std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::str
 // A hash of a row's id and event. A database that goes back in time gives its ids out again, so only
 // this tells whether a row is the one that was read.
 std::string fingerprint_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
-// Whether the fingerprint is in the fingerprint_list() $5. Not with OutboxSql::join_list.
+// Whether the fingerprint is in the fingerprint_list() $5. Not with OutboxSql::marks_in_pairs.
 std::string was_read(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 // A join would parse a second list again for each row, so it gets pairs of entry and fingerprint.
 std::string fingerprint_list(sql::Dialect dialect, const List& entries,
@@ -52,7 +52,9 @@ std::string delete_listed(const Syntax& syntax, const std::string& table, const 
 std::string update_listed(const Syntax& syntax, const std::string& table, const Listed& listed,
                           const std::string& changes, const std::string& condition);
 // Locks the listed rows until the end of the transaction. Not with a single writer.
-std::string lock_listed(const Syntax& syntax, const std::string& table, const Listed& listed);
+// `column` can be written.
+std::string lock_listed(const Syntax& syntax, const std::string& table, const Listed& listed,
+                        const std::string& column);
 
 // The value to bind for $1, from entries: ids or names.
 std::string row_list(sql::Dialect dialect, List entries);

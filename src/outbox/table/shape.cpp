@@ -16,14 +16,14 @@ std::string prefix(std::string_view alias) {
 }
 
 // Values come from the route file and are checked there: letters, digits, space, `_`, `-`, `.`.
-std::string literal(const Column& column, const std::string& value) {
-  if (column.kind == ColumnKind::integer || column.kind == ColumnKind::boolean) return value;
-  return "'" + value + "'";
+std::string literal(const Syntax& syntax, const Column& column, const std::string& value) {
+  if (column.kind == ColumnKind::boolean) return syntax.boolean(value);
+  return column.kind == ColumnKind::integer ? value : "'" + value + "'";
 }
 
 std::string now_sql(const Syntax& syntax, const Column& column) {
   return column.zone.empty() ? syntax.now_for(column.kind)
-                             : syntax.now_in_zone(syntax.zone(column.zone));
+                             : syntax.zone(column.zone).now(column.zone);
 }
 
 // The value of a column in a sent row; the column itself if sending does not change it.
@@ -37,7 +37,7 @@ std::string sent_value(const Syntax& syntax, const TableShape& shape, const Colu
   } else if (shape.sent && column == shape.sent.name) {
     return now_sql(syntax, shape.sent);
   } else if (shape.status && column == shape.status.name) {
-    return literal(shape.status, shape.sent_value);
+    return literal(syntax, shape.status, shape.sent_value);
   }
   const std::string value = column_sql(syntax, of, alias);
   const bool time = of.kind == ColumnKind::instant || of.kind == ColumnKind::local_time;
@@ -69,9 +69,14 @@ std::string column_sql(const Syntax& syntax, const Column& column, std::string_v
   return prefix(alias) + syntax.quoted(column.name);
 }
 
+std::string key_sql(const Syntax& syntax, std::string_view alias) {
+  return column_sql(syntax, {"key"}, alias);
+}
+
 std::string text_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
   if (!column) return "NULL";
   const std::string name = column_sql(syntax, column, alias);
+  if (column.kind == ColumnKind::guid) return syntax.as_text("lower(" + syntax.as_text(name) + ")");
   return column.kind == ColumnKind::bytes ? OutboxSql::of(syntax).bytes_text(name)
                                           : syntax.as_text(name);
 }
@@ -84,7 +89,7 @@ bool is_local_time(const Syntax& syntax, const Column& column) {
 std::string time_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
   if (!column) return "NULL";
   const std::string name = column_sql(syntax, column, alias);
-  return column.zone.empty() ? name : syntax.from_zone(name, syntax.zone(column.zone));
+  return column.zone.empty() ? name : syntax.zone(column.zone).moment(name, column.zone);
 }
 
 std::string past_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
@@ -96,20 +101,20 @@ std::string past_sql(const Syntax& syntax, const Column& column, std::string_vie
 
 std::string unsent_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   if (!shape.foreign()) return "(" + prefix(alias) + "status = 'due')";
-  std::string out = "(true";
+  std::string out = "(1 = 1";
   if (shape.sent) {
     const std::string name = column_sql(syntax, shape.sent, alias);
-    out =
-        "(" + (shape.sent.kind == ColumnKind::boolean ? name + " IS NOT TRUE" : name + " IS NULL");
+    out = "(" +
+          (shape.sent.kind == ColumnKind::boolean ? syntax.is_not_yes(name) : name + " IS NULL");
   }
   if (shape.status) {
     const std::string name = column_sql(syntax, shape.status, alias);
     std::string values;
     for (const std::string& value : shape.due_values)
-      values += (values.empty() ? "" : ", ") + literal(shape.status, value);
+      values += (values.empty() ? "" : ", ") + literal(syntax, shape.status, value);
     if (shape.due_values.empty()) {
       out += " AND (" + name + " IS NULL OR " + name + " <> " +
-             literal(shape.status, shape.sent_value) + ")";
+             literal(syntax, shape.status, shape.sent_value) + ")";
     } else {
       out += " AND " + name + " IN (" + values + ")";
     }
@@ -120,7 +125,7 @@ std::string unsent_sql(const Syntax& syntax, const TableShape& shape, std::strin
 std::string still_unsent_sql(const Syntax& syntax, const TableShape& shape,
                              std::string_view alias) {
   const std::string unsent = unsent_sql(syntax, shape, alias);
-  return shape.by_name() ? "coalesce(" + unsent + ", false)" : unsent;
+  return shape.by_name() ? syntax.is_true(unsent) : unsent;
 }
 
 std::string sent_changes(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
@@ -141,7 +146,7 @@ std::string unsent_changes(const Syntax& syntax, const TableShape& shape) {
           (shape.sent.kind == ColumnKind::boolean ? " = false" : " = NULL");
   if (shape.status)
     out += (out.empty() ? "" : ", ") + column_sql(syntax, shape.status, "") + " = " +
-           literal(shape.status, shape.due_values.front());
+           literal(syntax, shape.status, shape.due_values.front());
   return out;
 }
 

@@ -83,6 +83,8 @@ Result<std::string> checked_column(std::string_view option, const std::string& n
 
 // SQL over the alias `t` (or none), for tables of any shape.
 std::string column_sql(const Syntax& syntax, const Column& column, std::string_view alias);
+// The column `key` of our tables, whose name can be reserved.
+std::string key_sql(const Syntax& syntax, std::string_view alias);
 // The column as a text that compares byte by byte; NULL when there is no such column.
 std::string text_sql(const Syntax& syntax, const Column& column, std::string_view alias);
 // Whether a column that holds times can have some without a zone. In SQLite any text can.

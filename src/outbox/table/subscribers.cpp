@@ -8,6 +8,7 @@
 #include "outbox/table/log_sql.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/lease_names.hpp"
+#include "sql/leases.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -47,7 +48,7 @@ async<Result<void>> require_dropped(sql::Database& database, std::string queue) 
   const Syntax& syntax = Syntax::of(database.dialect());
   if (!syntax.catalog.no_such_table) co_return Result<void>();
   List none;
-  std::string text = "SELECT 1 FROM " + queue + syntax.limit("0");
+  std::string text = "SELECT 1 FROM " + queue + " WHERE 1 = 0";
   const Result<sql::Rows> probe = co_await database.execute(std::move(text), std::move(none));
   if (probe) co_return Error(ErrorKind::transient, "table " + queue + " has just been created");
   if (probe.error().type == syntax.catalog.no_such_table()) co_return Result<void>();
@@ -85,10 +86,9 @@ async<Result<std::vector<std::string>>> subscribers(sql::Database& database, std
 
 async<Result<std::vector<std::string>>> lease_resources(sql::Database& database,
                                                         std::string prefix) {
-  std::string text =
-      Syntax::of(database.dialect())
-          .fill(
-              "SELECT resource FROM drom_lease WHERE bucket = 0 AND substr(resource, 1, length($1{text})) = $1{text} ORDER BY 1");
+  const Syntax& syntax = Syntax::of(database.dialect());
+  std::string text = syntax.fill("SELECT resource FROM drom_lease WHERE bucket = 0 AND " +
+                                 syntax.begins("resource", "$1{text}") + " ORDER BY 1");
   List params{std::move(prefix)};
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(params));
   if (!rows) co_return std::move(rows.error());
@@ -99,9 +99,9 @@ async<Result<std::vector<std::string>>> lease_resources(sql::Database& database,
 
 std::string registration_sql(Dialect dialect, const std::string& queue) {
   const Syntax& syntax = Syntax::of(dialect);
-  return "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at)\nVALUES ('" + queue +
-         std::string(kRegistered) + "', 0, '', 0, " + syntax.now() + ")\n" +
-         syntax.on_conflict("resource, bucket") + " token = 0";
+  return sql::upsert_lease(
+      syntax, "VALUES ('" + queue + std::string(kRegistered) + "', 0, '', 0, " + syntax.now() + ")",
+      {"token"});
 }
 
 async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& database,
@@ -137,7 +137,8 @@ async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& databas
 }
 
 std::string copy_statement(const Syntax& syntax, const TableShape& from, const std::string& to) {
-  return insert(syntax, to) + OutboxSql::of(syntax).rows_to_mark(syntax, from);
+  const OutboxSql& own = OutboxSql::of(syntax);
+  return own.before_copy() + insert(syntax, to) + own.rows_to_mark(syntax, from);
 }
 
 std::string copy_rows_statement(const Syntax& syntax, const std::string& from,

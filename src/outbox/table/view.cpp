@@ -11,13 +11,14 @@ std::string future(const Syntax& syntax, const std::string& column) {
 
 std::string own_view(const Syntax& syntax, const TableShape& shape, const std::string& where,
                      const std::string& more) {
-  return syntax.fill(R"((SELECT t.id, t.event_id, t.key, t.type,
+  return syntax.fill(R"((SELECT t.id, t.event_id, {key}, t.type,
   CASE WHEN t.status = 'due' AND ({backoff} OR {later}) THEN 'waiting' ELSE t.status END AS state,
   t.attempts, t.created_at, t.available_at, t.next_attempt_at, t.sent_at, t.last_error, t.bucket,
   t.headers, t.payload, t.payload_bytes{more} FROM {table} AS t{where}))",
                      {{"backoff", future(syntax, "t.next_attempt_at")},
                       {"later", future(syntax, "t.available_at")},
                       {"table", shape.sql_table},
+                      {"key", key_sql(syntax, "t")},
                       {"more", more},
                       {"where", where}});
 }
@@ -33,6 +34,7 @@ std::string instant(const Syntax& syntax, const Column& column) {
     case ColumnKind::local_time: return OutboxSql::of(syntax).from_utc(name);
     case ColumnKind::integer: return syntax.from_ms(name);
     case ColumnKind::boolean:
+    case ColumnKind::guid:
     case ColumnKind::bytes: return none;
     case ColumnKind::unknown: return syntax.dynamic_types ? name : none;
   }

@@ -26,7 +26,7 @@ async<Result<Object>> head_of(Store& store, const std::string& which) {
   const sql::Command command = store.command(
       "SELECT id, service, name, correlation, definition, status, step, last_error, runner, version, "
       "created_at, wake_at, deadline_at, ended_at FROM drom_saga "
-      "WHERE id = $1{text} OR (name = $2{text} AND correlation = $3{text})",
+      "WHERE id = $1{text} OR (name = $2{text} AND {EXACT correlation = $3{text}})",
       {which, which.substr(0, slash), slash == std::string::npos ? "" : which.substr(slash + 1)});
   const Result<sql::Rows> found = co_await select(store, command);
   if (!found) co_return found.error();
@@ -91,13 +91,13 @@ async<Result<sql::Rows>> list(Store& store, Filter filter) {
       "SELECT id, name, correlation, status, step, created_at, last_error FROM drom_saga "
       "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND "
       "(ended_at IS NULL OR $13{text} IS NOT NULL OR $16{text} IS NOT NULL))) "
-      "AND ($4{text} IS NULL OR step = $4{text} OR substr(step, 1, length($5{text})) = $5{text} "
+      "AND ($4{text} IS NULL OR step = $4{text} OR {begins} "
       "OR step LIKE $8{text} OR step LIKE $9{text} OR step LIKE $10{text}) "
       "AND ($6{text} IS NULL OR replace(last_error, $6{text}, '') <> last_error) "
       "AND ($7{bigint} IS NULL OR created_at < {now} - $7{bigint}) "
       "AND ($11{bigint} IS NULL OR created_at >= {now} - $11{bigint}) "
-      "AND ($12{text} IS NULL OR correlation = $12{text}) "
-      "AND ($13{text} IS NULL OR id = $13{text} OR (name = $14{text} AND correlation = $15{text})) "
+      "AND ($12{text} IS NULL OR {EXACT correlation = $12{text}}) "
+      "AND ($13{text} IS NULL OR id = $13{text} OR (name = $14{text} AND {EXACT correlation = $15{text}})) "
       "AND ($16{text} IS NULL OR status = $16{text} OR " +
       std::string(kPhaseOfRow) + " = $16{text}) ORDER BY created_at, id {LIMIT $3{bigint}}";
   const size_t slash = filter.id.find('/');
@@ -122,7 +122,7 @@ async<Result<Value>> show(Store& store, std::string which) {
        "WHERE saga_id = $1{text} AND seq >= 0 ORDER BY seq"},
       {"signals",
        "SELECT e.event, e.message_id, e.created_at FROM drom_saga AS s JOIN drom_saga_event AS e "
-       "USING (name, correlation, service) WHERE s.id = $1{text} ORDER BY e.created_at"},
+       "ON e.name = s.name AND {EXACT e.correlation = s.correlation} AND e.service = s.service WHERE s.id = $1{text} ORDER BY e.created_at"},
       {"operator",
        "SELECT step AS verb, error AS note, changed_at FROM drom_saga_step "
        "WHERE saga_id = $1{text} AND seq < 0 ORDER BY changed_at, seq DESC"}};

@@ -42,7 +42,7 @@ class SagaStores : public testing::SqlTest {
 
   // A table `n` whose column `seq` counts from 1.
   std::string numbers(int count) const {
-    if (mysql()) return series(count);
+    if (like_mysql()) return series(count);
     return "(WITH RECURSIVE r(seq) AS (SELECT 1 UNION ALL SELECT seq + 1 FROM r WHERE seq < " +
            std::to_string(count) + ") SELECT seq FROM r) AS n";
   }

@@ -50,8 +50,8 @@ async<Result<int64_t>> tally(sql::Database& database, const std::string& service
   const std::string text =
       std::string("SELECT phase, count(*), min(since) FROM (SELECT ") + kPhaseOfRow +
       " AS phase, CASE WHEN runner = 'stopped' AND wake_at BETWEEN created_at AND {now} THEN wake_at ELSE created_at END AS since" +
-      in_phase(select, service, phase) + select.syntax().limit(work::kCountMax) +
-      ") AS w GROUP BY phase";
+      in_phase(select, service, phase) + select.syntax().any_order() +
+      select.syntax().limit(work::kCountMax) + ") AS w GROUP BY phase";
   const Result<std::vector<List>> rows = co_await select.rows(text);
   if (!rows) co_return rows.error();
   int64_t read = 0;
@@ -70,6 +70,7 @@ async<Result<char>> choose_order(sql::Database& database, const std::string& ser
   if (query.phase == Phase::done) co_return kByEnd;
   Select select(database);
   const std::string text = "SELECT 1" + selected(select, service, query) +
+                           select.syntax().any_order() +
                            select.syntax().row_after(std::to_string(work::kCountMax));
   const Result<std::vector<List>> beyond = co_await select.rows(text);
   if (!beyond) co_return beyond.error();
@@ -159,7 +160,8 @@ async<Result<std::vector<std::string>>> ids_named(sql::Database& database, std::
   const Result<std::set<std::string>> names = co_await durable::names_in(database, "drom_saga");
   if (!names) co_return names.error();
   durable::Trip trip(database.dialect());
-  const std::string select = "SELECT id FROM drom_saga WHERE name = $1 AND correlation = $2";
+  const std::string select = "SELECT id FROM drom_saga WHERE name = $1 AND " +
+                             sql::Syntax::of(database.dialect()).same("correlation", "$2");
   for (const std::string& name : *names) {
     trip.add(select, {name, text});
     if (text.starts_with(name + "/")) trip.add(select, {name, text.substr(name.size() + 1)});

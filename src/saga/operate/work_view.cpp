@@ -359,7 +359,8 @@ async<Result<void>> WorkView::add_steps(const Saga& saga, work::Detail& detail) 
   trip.add(columns + " AND seq < 0 ORDER BY seq" + syntax.limit(100), {id});
   trip.add(
       "SELECT NULL, event, NULL, NULL, message_id, created_at FROM drom_saga_event "
-      "WHERE name = $1 AND correlation = $2 AND service = $3" +
+      "WHERE name = $1 AND " +
+          syntax.same("correlation", "$2") + " AND service = $3" + syntax.any_order() +
           syntax.limit(100),
       {saga.item.type, saga.item.key, service_});
   Result<std::vector<List>> rows = co_await trip.read(store_.database());

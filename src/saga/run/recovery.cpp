@@ -28,17 +28,17 @@ constexpr const char* kNext =
 constexpr const char* kSignalled =
     R"(SELECT s.id, s.version, NULL, NULL, s.name, s.step, s.status, 0
 FROM (SELECT * FROM drom_saga_event WHERE {owned}) AS e
-JOIN drom_saga AS s ON s.name = e.name AND s.correlation = e.correlation AND s.service = e.service
+JOIN drom_saga AS s ON s.name = e.name AND {EXACT s.correlation = e.correlation} AND s.service = e.service
 JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.step = e.event AND t.state = 'intended'
 WHERE e.service = $1{text} AND s.ended_at IS NULL AND s.signals > 0 AND s.runner IS NULL{not_left}
 GROUP BY s.id, s.version, s.name, s.step, s.status, s.signals, e.event, t.doubt
-HAVING count(*) >= s.signals AND count(*) >= t.doubt {LIMIT $2{bigint}})";
+HAVING count(*) >= s.signals AND count(*) >= t.doubt{ANY ORDER} {LIMIT $2{bigint}})";
 constexpr const char* kCensus =
     "SELECT name, status, count(*), {now} - min(created_at), {now} - min(wake_at), definition "
     "FROM drom_saga WHERE service = $1{text} AND ended_at IS NULL GROUP BY name, status, definition";
 constexpr const char* kDropSignals = R"(DELETE FROM drom_saga_event
 WHERE service = $1{text} AND {owned} AND created_at < {now} - $2{bigint} AND NOT EXISTS (
-  SELECT 1 FROM drom_saga AS s WHERE s.name = drom_saga_event.name AND s.correlation = drom_saga_event.correlation
+  SELECT 1 FROM drom_saga AS s WHERE s.name = drom_saga_event.name AND {EXACT s.correlation = drom_saga_event.correlation}
     AND s.service = $1{text} AND s.ended_at IS NULL))";
 // One open saga for each definition, and for each kind of block.
 constexpr const char* kKinds = R"(SELECT min(s.id), s.name, count(DISTINCT s.id), s.definition
@@ -235,8 +235,8 @@ sql::Command Recovery::select_due() const {
     if (site.admits(node_.options.recoveries_max, now) || ++count > kClosedSitesMax) continue;
     closed += " OR (name = " + bind_text(syntax, key[0], params);
     closed += " AND (coalesce(step, '') = " + bind_text(syntax, key[1], params);
-    closed += " OR substr(coalesce(step, ''), 1, " + std::to_string(key[1].size() + 1) + ") = ";
-    closed += bind_text(syntax, key[1] + "[", params) + ")";
+    closed +=
+        " OR " + syntax.begins("coalesce(step, '')", bind_text(syntax, key[1] + "[", params)) + ")";
     if (!site.full(node_.options.recoveries_max)) closed += " AND signals >= 0";
     closed += " AND status = " + bind_text(syntax, key[2], params) + ")";
     look_when_open(node_, site);

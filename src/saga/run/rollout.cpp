@@ -24,7 +24,7 @@ constexpr const char* kSince =
 UNION ALL SELECT min(created_at) FROM drom_saga
 WHERE service = $2{text} AND name = $3{text} AND definition = $4{text})";
 constexpr const char* kCountLeft = R"(SELECT name, count(*) FROM (SELECT name FROM drom_saga
-WHERE service = $1{text} AND ended_at IS NULL AND {kind} {LIMIT 10000}) AS s GROUP BY name)";
+WHERE service = $1{text} AND ended_at IS NULL AND {kind}{ANY ORDER} {LIMIT 10000}) AS s GROUP BY name)";
 
 std::string text_of(const SagaKind& kind) { return kind.first + "/" + kind.second; }
 std::string left_row(const std::string& service, const std::string& owner,

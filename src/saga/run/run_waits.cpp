@@ -6,12 +6,12 @@ namespace drom::saga {
 namespace {
 
 constexpr const char* kCounts = R"(SELECT event, count(*) FROM drom_saga_event
-WHERE service = $1{text} AND name = $2{text} AND correlation = $3{text}
+WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}}
 GROUP BY event ORDER BY min(created_at), event)";
 constexpr const char* kSignals = R"(SELECT body, message_id, created_at FROM drom_saga_event
-WHERE service = $1{text} AND name = $2{text} AND correlation = $3{text} AND event = $4{text}
+WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}} AND event = $4{text}
   AND $5{bigint} <= (SELECT count(*) FROM drom_saga_event WHERE service = $1{text}
-    AND name = $2{text} AND correlation = $3{text} AND event = $4{text})
+    AND name = $2{text} AND {EXACT correlation = $3{text}} AND event = $4{text})
 ORDER BY created_at, message_id {LIMIT $5{bigint}})";
 
 }  // namespace

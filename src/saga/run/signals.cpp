@@ -18,7 +18,7 @@ constexpr const char* kSignal = R"({insert} drom_saga_event
   (service, name, correlation, event, message_id, body, created_at)
 SELECT $1{text}, $2{text}, $3{text}, $4{text}, $5{text}, $6{bytea}, {now}
 FROM (SELECT count(*) AS n FROM drom_saga_event WHERE service = $1{text} AND name = $2{text}
-  AND correlation = $3{text} AND event = $4{text}) AS known WHERE known.n < $7{bigint}{first}{unless_known})";
+  AND {EXACT correlation = $3{text}} AND event = $4{text}) AS known WHERE known.n < $7{bigint}{first}{unless_known})";
 
 // Holds back the saga's next commit until the signal is committed. A timeout of the wait that has
 // already looked for signals loses its version check, so an accepted signal is never too late.
@@ -33,11 +33,11 @@ FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq 
 WHERE s.id = $1{text})";
 
 constexpr const char* kRival = R"(SELECT 1 FROM drom_saga_event WHERE service = $1{text} AND
-  name = $2{text} AND correlation = $3{text} AND event IN ({rivals}))";
+  name = $2{text} AND {EXACT correlation = $3{text}} AND event IN ({rivals}))";
 constexpr const char* kStanding =
     R"(SELECT s.id, s.status, s.step, s.last_error, t.state, t.error, t.input
 FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.state IN ('rejected', 'result')
-WHERE s.service = $1{text} AND s.name = $2{text} AND s.correlation = $3{text})";
+WHERE s.service = $1{text} AND s.name = $2{text} AND {EXACT s.correlation = $3{text}})";
 
 // The other events of the same wait, as a list for SQL; empty if there are none.
 std::string rivals_of(const Definition& saga, const std::string& event, const sql::Syntax& syntax,

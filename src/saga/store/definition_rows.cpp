@@ -89,8 +89,8 @@ async<Result<void>> DefinitionRows::purge() {
       add_lease(hash, std::max(term(), node_.options.retention), commands);
     } else {
       // This reads all sagas, so the answer "in use" holds for a term.
-      const sql::Command select =
-          store.command("SELECT 1 FROM drom_saga WHERE definition = $1{text} {LIMIT 1}", row);
+      const sql::Command select = store.command(
+          "SELECT 1 FROM drom_saga WHERE definition = $1{text}{ANY ORDER} {LIMIT 1}", row);
       const Result<sql::Rows> users = co_await store.query(select);
       if (!users) co_return users.error();
       if (!users->rows.empty()) add_lease(hash, term(), commands);

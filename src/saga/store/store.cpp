@@ -50,7 +50,7 @@ constexpr const char* kEraseInputs =
     "EXISTS (SELECT 1 {won})";
 constexpr const char* kEraseEvents =
     "DELETE FROM drom_saga_event WHERE service = $3{text} AND name = $4{text} AND "
-    "correlation = $5{text} AND EXISTS (SELECT 1 {won})";
+    "{EXACT correlation = $5{text}} AND EXISTS (SELECT 1 {won})";
 
 // An alarm that has just become due can stay, so that PostgreSQL need not touch the four indexes.
 constexpr const char* kStillDue =
@@ -190,6 +190,7 @@ sql::Command Store::command(const char* text, List params) {
                              {{"insert", syntax_.insert_new()},
                               {"unless_known", syntax_.unless_known()},
                               {"still_due", ""},
+                              {"begins", syntax_.begins("step", "$5{text}")},
                               {"expired", syntax_.is_past("expires_at")},
                               {"expires", syntax_.after_ms("$2")},
                               {"won", kWon}});
@@ -225,7 +226,7 @@ async<Result<DefinitionPtr>> Store::definition(std::string hash, UnitOfWork* uni
 async<Result<Store::Summary>> Store::find(const Address& address, UnitOfWork* unit) {
   const sql::Command select = command(
       "SELECT id, definition, CASE WHEN runner IS NULL THEN signals ELSE 0 END FROM drom_saga "
-      "WHERE service = $1{text} AND name = $2{text} AND correlation = $3{text}",
+      "WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}}",
       {address.service, address.name, address.correlation});
   const Result<sql::Rows> found = co_await query(select, unit);
   if (!found) co_return found.error();

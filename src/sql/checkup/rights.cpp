@@ -38,8 +38,8 @@ async<List> first_row(Database& database, std::string query, List params) {
 async<Result<Rows>> explain_only(Database& database, Command statement) {
   Result<std::unique_ptr<Transaction>> transaction = co_await database.begin();
   if (!transaction) co_return transaction.error();
-  const std::string text = Syntax::of(database.dialect()).catalog.explain(statement.sql);
-  Result<Rows> plan = co_await (*transaction)->execute(text, statement.params);
+  const Command ask = Syntax::of(database.dialect()).catalog.explain(std::move(statement));
+  Result<Rows> plan = co_await (*transaction)->execute(ask.sql, ask.params);
   co_await (*transaction)->rollback();
   co_return plan;
 }
@@ -63,7 +63,7 @@ async<bool> check_may_create(Database& database, std::string table, std::string 
   if (place->empty()) co_return true;
   const std::string user = co_await grantee(database);
   out.error(ailment::kRights, why + ", but " + user + " may not create tables",
-            "GRANT CREATE ON " + *place + " TO " + user);
+            checks->grant_create(*place, user));
   co_return false;
 }
 

@@ -27,6 +27,7 @@ struct ServerChecks {
   Piece<0> facts;
   Piece<0> durable_commits;  // the setting that makes them so
   Piece<0> grantee;
+  Piece<2> grant_create;  // in the place {0}, to the user {1}
   async<bool> (&allows)(Database&, const CatalogTable&, const std::string& right);
   // Where a GRANT must allow the creation of a table; empty if none is needed. The error is about
   // a missing schema.
@@ -37,7 +38,7 @@ struct ServerChecks {
   Required<async<> (*)(Database&, const CatalogTable&, Findings&)> check_insert;
   Required<async<> (*)(Database&, const Rows& plan, Findings&)> check_plan;
 };
-extern const ServerChecks kPostgresChecks, kMysqlChecks;
+extern const ServerChecks kPostgresChecks, kMysqlChecks, kSqlserverChecks;
 
 // The first row of a query; empty if it fails.
 async<List> first_row(Database& database, std::string query, List params = {});

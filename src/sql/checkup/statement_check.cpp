@@ -26,6 +26,7 @@ std::string name_after(std::string_view text, std::string_view marker) {
   text.remove_prefix(at + marker.size());
   std::string name(text.substr(0, text.find_first_of(" (\n")));
   std::erase_if(name, [](char c) { return c == '"' || c == '\'' || c == '`'; });
+  if (name.ends_with('.')) name.pop_back();
   return name.substr(name.rfind('.') + 1);
 }
 
@@ -33,9 +34,11 @@ bool is_promised(const Error& error, const Syntax& syntax, const Promised& promi
   const auto named = [&](std::string_view marker) { return name_after(error.what, marker); };
   if (!syntax.sqlstates) return promised.has_table(named("no such table: "));
   if (error.type == "42P01") return promised.has_table(named("relation "));
-  if (error.type == "42S02") return promised.has_table(named("Table "));
+  if (error.type == "42S02")
+    return promised.has_table(named("Table ") + named("object name ") + named("relation "));
   if (error.type == "42703" || error.type == "42S22")
-    return promised.init_has("ADD") && promised.init_has(named("column "));
+    return promised.init_has("ADD") &&
+           (promised.init_has(named("column ")) || promised.init_has(named("column name ")));
   if (error.type == "42704") return promised.init_has(named("type "));
   return promised.init_has(named("function ")) || promised.init_has(named("FUNCTION "));
 }

@@ -25,6 +25,23 @@ const CatalogColumn* CatalogTable::find(std::string_view name) const {
   return nullptr;
 }
 
+Command explain_plainly(Command statement) {
+  return {"EXPLAIN " + statement.sql, std::move(statement.params)};
+}
+
+async<Result<void>> require_snapshots(Database& database) {
+  const Piece<0>& query = Syntax::of(database.dialect()).catalog.lacks_snapshots;
+  if (!query) co_return Result<void>();
+  const Result<Rows> cure = co_await database.execute(query(), List());
+  if (!cure) co_return cure.error();
+  if (cure->rows.empty()) co_return Result<void>();
+  co_return Error(
+      ErrorKind::config,
+      "reads of data source '" + database.name() +
+          "' see no snapshot, so events could overtake each other",
+      "run this once; it ends the other sessions of the database: " + cure->rows[0][0].to_text());
+}
+
 async<Result<bool>> table_exists(Database& database, std::string table, std::string owner) {
   Command query = Syntax::of(database.dialect()).catalog.exists(table, owner);
   Result<Rows> rows = co_await database.execute(std::move(query.sql), std::move(query.params));

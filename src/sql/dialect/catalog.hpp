@@ -15,7 +15,7 @@ struct CatalogColumn {
   std::string type;  // as the database prints it
   ColumnKind kind = ColumnKind::unknown;
   bool generated = false;
-  std::string collation;  // MySQL only
+  std::string collation;  // MySQL and SQL Server only
 };
 
 struct CatalogTable {
@@ -54,7 +54,9 @@ struct CatalogSql {
   Piece<0> no_such_table;
   Flag ignores_case;    // of the names of tables
   Piece<0> own_tables;  // schema and name, for own_tables()
-  Piece<1> explain;
+  Command (&explain)(Command statement);
+  // Returns the statement that lets a read see one moment, if the database needs one.
+  Piece<0> lacks_snapshots;
 
   // For `drom prove`. An embedded database needs only the first.
   Piece<0> all_columns;   // schema, table, column, type
@@ -63,10 +65,15 @@ struct CatalogSql {
   Piece<2> skip_numbers;  // advances the one with the handle {0}, which is {1} in quotes
   Piece<0> url_scheme;
   Piece<1> url_database;  // a parameter that names the database; else the path does
+  Piece<1> after_create;
   Piece<1> before_drop;
   Piece<1> drop_database;
 };
-extern const CatalogSql kSqliteCatalog, kPostgresCatalog, kMysqlCatalog;
+extern const CatalogSql kSqliteCatalog, kPostgresCatalog, kMysqlCatalog, kSqlserverCatalog;
+Command explain_plainly(Command statement);
+
+// A read that waits for writers can see the later event of a key without the earlier one.
+async<Result<void>> require_snapshots(Database& database);
 
 // `owner` is the table that it serves, if any. PostgreSQL's search path can also lead to a table
 // that serves the owner's namesake in another schema, and that one does not count.

@@ -6,10 +6,13 @@
 
 namespace drom::sql {
 
+struct Table;
+
 struct StoreSql {
   Piece<2> create_table;  // {0} with the columns and options {1}, unless it exists
-  Piece<1> text;          // of up to {0} characters, which can be indexed
-  Piece<0> exact;         // follows it, so that case and trailing blanks count
+  Required<std::string (*)(const Table&)> own_table;  // null if table_ddl() can write it
+  Piece<1> text;   // of up to {0} characters, which can be indexed
+  Piece<0> exact;  // follows it, so that case and trailing blanks count
   Piece<0> long_text;
   Piece<0> short_bytes;  // up to 1000, which can be indexed
   Piece<0> bytes;
@@ -28,7 +31,7 @@ struct StoreSql {
   Piece<0> member;         // the resource of a heartbeat: $1@$2
   Piece<2> member_of;      // the same of {0} and the column {1}
   Piece<0> is_member;      // whether the resource is a heartbeat of $1
-  Piece<0> heartbeat;      // follows the columns of its INSERT
+  Piece<0> past_locked;    // follows the table in a write that need not wait for locked rows
   Piece<0> skip_owners;    // ends the DELETE of expired heartbeats, so that it waits for none
   Piece<0> seed_buckets;   // creates the rows that the claim updates
   Piece<0> claim_buckets;  // raises the token of each, which fences the former owner
@@ -37,7 +40,7 @@ struct StoreSql {
   Piece<1> inbox_text;       // the type of a key
   Piece<0> inbox_default;    // of created_at
   Piece<0> inbox_counter;    // a column that a duplicate updates
-  Piece<0> inbox_duplicate;  // ends the INSERT, so that only a new key affects exactly one row
+  Piece<0> inbox_duplicate;  // ends the INSERT, if Syntax::insert_new would not do
   Piece<0> inbox_created;    // created_at as a text that no setting of the session changes
 
   Piece<0> follow_indexes;  // begins a transaction on groups and timers
@@ -55,9 +58,8 @@ struct StoreSql {
   Piece<0> acted_items;    // the JSON list $9 of {item, event} as the table `j`
   Piece<0> claim_columns;  // of the table of claim checks
   Piece<0> request_key;    // the type of an idempotency key
-  Piece<2> request_index;  // ends the columns of their table {0}, which is {1} without its schema
 };
 
-extern const StoreSql kSqliteStores, kPostgresStores, kMysqlStores;
+extern const StoreSql kSqliteStores, kPostgresStores, kMysqlStores, kSqlserverStores;
 
 }  // namespace drom::sql

@@ -17,16 +17,42 @@ std::string Syntax::fill(std::string text, Words words) const {
   for (const char* type : {"text", "integer", "bigint", "bytea"})
     text = sql::fill(std::move(text), {{type, cast("", type)}});
   text = sql::fill(std::move(text), words);
-  constexpr std::string_view kLimit = "{LIMIT ";
-  for (size_t at = text.find(kLimit); at != std::string::npos; at = text.find(kLimit, at + 1)) {
-    const size_t begin = at + kLimit.size(), end = text.find('}', begin);
-    text.replace(at, end + 1 - at, first_rows(text.substr(begin, end - begin)));
-  }
-  return text;
+  const auto replace_calls = [&text](std::string_view start, const auto& written) {
+    for (size_t at = text.find(start); at != std::string::npos; at = text.find(start, at + 1)) {
+      const size_t begin = at + start.size(), end = text.find('}', begin);
+      text.replace(at, end + 1 - at, written(text.substr(begin, end - begin)));
+    }
+  };
+  replace_calls("{LIMIT ", first_rows);
+  replace_calls("{EXACT ", [this](const std::string& both) {
+    const size_t sign = both.find(" = ");
+    return same(both.substr(0, sign), both.substr(sign + 3));
+  });
+  return sql::fill(std::move(text), {{"ANY ORDER", any_order()}});
 }
 
-std::string Syntax::zone(const std::string& text) const {
-  return text.starts_with('+') || text.starts_with('-') ? zone_offset(text) : "'" + text + "'";
+// The first comparison can use an index.
+std::string Syntax::same(const std::string& a, const std::string& b) const {
+  return pads ? "(" + a + " = " + b + " AND " + whole(a) + " = " + whole(b) + ")" : a + " = " + b;
+}
+
+std::string Syntax::upsert(const Upsert& upsert) const {
+  if (const auto own = own_upsert) return own(upsert);
+  std::string changes = upsert.changes;
+  for (const std::string& column : upsert.overwritten)
+    changes += (changes.empty() ? "" : ", ") + column + " = " + inserted(column);
+  return "INSERT INTO " + upsert.table + " (" + upsert.columns + ") " + upsert.rows + " " +
+         on_conflict(upsert.key) + " " + changes;
+}
+
+std::string Syntax::lock_rows(const std::string& table, const std::string& column,
+                              const std::string& where) const {
+  if (for_update) return "SELECT " + column + " FROM " + table + where + for_update();
+  return "UPDATE " + table + " SET " + column + " = " + column + where;
+}
+
+const ZoneSql& Syntax::zone(std::string_view text) const {
+  return text.starts_with('+') || text.starts_with('-') ? zone_offset : named_zone;
 }
 
 std::string Syntax::now_for(ColumnKind kind) const {

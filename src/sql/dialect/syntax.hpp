@@ -22,6 +22,7 @@ enum class ColumnKind : uint8_t {
   bytes,
   instant,     // a time with its zone
   local_time,  // a time without one: UTC is meant, unless a zone is named
+  guid,        // whose text the database writes in upper case
 };
 
 // One clock reading for a whole SELECT. SQLite reads the clock again for each row that it returns,
@@ -32,18 +33,38 @@ struct OneMoment {
   Piece<1> is_past;
 };
 
+// Each takes a checked name or offset of a time zone as its last argument.
+struct ZoneSql {
+  Piece<2> moment;  // of the local time {0}; null or an error in an unknown zone
+  Piece<1> now;     // as a value for a column of local times
+};
+
+// An INSERT that updates the rows whose key exists. The lists have a comma and a space.
+struct Upsert {
+  std::string table, columns;
+  std::string rows;  // VALUES or SELECT, with no key twice
+  std::string key;
+  std::vector<std::string> overwritten;  // get what the INSERT would have given them
+  std::string changes = {};              // further assignments
+};
+
 struct Syntax {
   static const Syntax& of(Dialect dialect);
 
   std::string quoted(std::string_view word) const;
-  // sql::fill(), with casts written as $1{text}, {integer}, {bigint} or {bytea}, and limit() as
-  // {LIMIT count}.
+  // sql::fill(), with casts written as $1{text}, {integer}, {bigint} or {bytea}, limit() as
+  // {LIMIT count}, any_order as {ANY ORDER}, and same() as {EXACT a = b}.
   std::string fill(std::string text, Words words = {}) const;
-  // The end of a SELECT, with a space before it.
+  // Follows ORDER BY or any_order, with a space before it. The count is not 0.
   std::string limit(std::string_view count) const { return " " + first_rows(count); }
   std::string limit(uint64_t count) const { return limit(std::to_string(count)); }
-  // A checked name or offset of a time zone, as an argument of from_zone and now_in_zone.
-  std::string zone(const std::string& text) const;
+  // Whether two texts are equal, also in trailing blanks.
+  std::string same(const std::string& a, const std::string& b) const;
+  std::string upsert(const Upsert& upsert) const;
+  // Locks the rows that `where` selects until the transaction ends. `column` can be written.
+  std::string lock_rows(const std::string& table, const std::string& column,
+                        const std::string& where) const;
+  const ZoneSql& zone(std::string_view text) const;
   // The current time as a value for a column; true for a boolean column.
   std::string now_for(ColumnKind kind) const;
   std::string older_than_ms(const std::string& column, ColumnKind kind,
@@ -70,12 +91,16 @@ struct Syntax {
   Flag compares_pairs;   // an index serves (a, b) > (x, y)
   Flag writable_ctes;    // WITH can insert, update and delete
   Flag arrays;           // a parameter can be an array, for = ANY
+  Flag pads;             // comparisons ignore trailing blanks of texts, and zeros of bytes
+  Required<size_t> rows_per_write;  // the most that one statement should change
 
   // How the statements of routes are read.
-  Required<char> quote;    // of names; unless it is ", that one encloses a text
-  Flag backslash_escapes;  // in every text
-  Flag user_variables;     // @name is a variable, and $ can begin a name
-  Flag sign_operators;     // ? and @ are operators
+  Required<char> quote;     // of names; unless it is ", that one encloses a text
+  Flag backslash_escapes;   // in every text
+  Flag user_variables;      // @name is a variable, and $ can begin a name
+  Flag declared_variables;  // but only after DECLARE, or as the name of an argument
+  Flag bracket_names;       // [a name]
+  Flag sign_operators;      // ? and @ are operators
 
   Piece<0> now;
   Piece<0> now_ms;            // since 1970
@@ -89,32 +114,39 @@ struct Syntax {
   Piece<1> ms_until;  // null for a time that is null or infinitely far ahead
   Piece<1> age_ms;    // null for a time that is null or infinite
   OneMoment one_moment;
-  Piece<1> zone_offset;  // a zone that is written like +02:00
-  Piece<2> from_zone;  // the moment of the local time {0} in the zone {1}; null in an unknown zone
-  Piece<1> now_in_zone;  // as a value for a column of local times
+  ZoneSql named_zone;
+  ZoneSql zone_offset;  // like +02:00
 
   Piece<2> cast;  // gives the parameter {0} the PostgreSQL type {1}, if its value does not say it
   Piece<0> yes;   // as a value for a boolean column
-  Piece<0> uuid;  // a new one, as a text
-  Piece<1> as_text;   // compares byte by byte
-  Piece<2> contains;  // whether the bytes {0} contain the bytes {1}
+  Piece<1> boolean;     // true or false, as such a value
+  Piece<1> is_not_yes;  // of such a column
+  Piece<1> is_true;     // a condition that is never null, and that no index serves
+  Piece<0> uuid;        // a new one, as a text
+  Piece<1> as_text;     // compares byte by byte
+  Piece<1> whole;       // a text whose trailing blanks count
+  Piece<2> begins;      // whether the text {0} begins with the text {1}
+  Piece<2> has_bit;     // whether the number {0} has the bit {1}
+  Piece<2> contains;    // whether the bytes {0} contain the bytes {1}
 
   Piece<2> in_ids;     // whether {0} is in the parameter {1}, an id_list()
   Piece<3> ids_table;  // the id_list() {0} as the table {1}, with the column `value` of type {2}
-  Piece<1> in_texts;   // the right side of IN, from a parameter with a JSON list of texts
+  Piece<1> in_texts;   // follows `whole` and IN; from a parameter with a JSON list of texts
   Piece<1> in_query;   // IN with a short SELECT, which runs first and once
   Piece<0> empty_set;  // inside of IN ()
   Piece<0> unpack;     // inside of IN (), before a parameter with a JSON list and a ")"
 
   Piece<1> first_rows;
-  Piece<1> row_after;     // ends a SELECT that skips {0} rows and returns one
+  Piece<1> row_after;     // as limit(), to skip {0} rows and return one
+  Piece<0> any_order;     // stands for ORDER BY where a limit needs one
   Piece<1> returning;     // ends an INSERT, UPDATE or DELETE
   Piece<0> insert_new;    // begins an INSERT that skips rows whose key exists
   Piece<0> unless_known;  // ends it
   Piece<1> on_conflict;   // between an INSERT and its assignments; takes the columns of the key
   Piece<1> inserted;      // in these assignments: the value that the INSERT had for a column
-  Piece<3> delete_some;   // from the table {0} with the key {1}, the rows "FROM {2}", with a limit
-  Piece<0> for_update;    // ends a SELECT that locks its rows
+  Required<std::string (*)(const Upsert&)> own_upsert;  // null if these two serve
+  Piece<5> delete_some;  // from the table {0} with the key {1}: where {2}, by {3}, at most {4}
+  Piece<0> for_update;   // ends a SELECT that locks its rows
   Piece<0> latest_rows;  // ends a SELECT of locked rows, if its snapshot can be older than they are
   Piece<1> force_index;  // follows a table
   // A table whose rows are locked by primary key, and "DELETE FROM" it. A scan of a small table
@@ -123,13 +155,15 @@ struct Syntax {
   Piece<1> delete_by_key;
 };
 
-extern const Syntax kSqlite, kPostgres, kMysql;
+extern const Syntax kSqlite, kPostgres, kMysql, kSqlserver;
+
+std::vector<std::string> dialect_names();
 
 // By Syntax::name, else the embedded one.
 Dialect dialect_named(std::string_view name);
 // By the scheme of a server's URL.
 std::optional<Dialect> dialect_of_url(std::string_view url);
-// The same for --url, which can also be a connection string of libpq or a file.
+// The same for --url, which can also be a connection string of libpq or ADO.NET, or a file.
 Dialect dialect_of_place(std::string_view place);
 
 // The value to bind for Syntax::in_ids: an array literal, or else JSON.

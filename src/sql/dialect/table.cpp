@@ -4,6 +4,7 @@ namespace drom::sql {
 
 std::string table_ddl(const Syntax& syntax, const Table& table) {
   const StoreSql& types = syntax.stores;
+  if (const auto own = types.own_table) return own(table);
   std::string body, after;
   for (const std::string& column : table.columns)
     body += (body.empty() ? "(\n  " : ",\n  ") + column;
@@ -19,13 +20,16 @@ std::string table_ddl(const Syntax& syntax, const Table& table) {
     }
   }
   body += "\n)" + table.options.value_or(types.busy_table());
-  return fill(types.create_table(table.name, body) + ";\n" + after,
-              {{"name", types.text("200") + types.exact()},
-               {"key", types.text("500") + types.exact()},
-               {"binary", types.short_bytes()},
-               {"long", types.long_text()},
-               {"blob", types.bytes()},
-               {"serial", types.serial()}});
+  return fill_types(types, types.create_table(table.name, body) + ";\n" + after);
+}
+
+std::string fill_types(const StoreSql& types, std::string text) {
+  return fill(std::move(text), {{"name", types.text("200") + types.exact()},
+                                {"key", types.text("500") + types.exact()},
+                                {"binary", types.short_bytes()},
+                                {"long", types.long_text()},
+                                {"blob", types.bytes()},
+                                {"serial", types.serial()}});
 }
 
 }  // namespace drom::sql

@@ -25,6 +25,8 @@ struct Table {
   std::optional<std::string> options = {};  // StoreSql::busy_table unless it is set
 };
 
+// Replaces these words.
+std::string fill_types(const StoreSql& types, std::string text);
 // Creates the table and its indexes if they do not exist.
 std::string table_ddl(const Syntax& syntax, const Table& table);
 

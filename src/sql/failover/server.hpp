@@ -33,6 +33,7 @@ class Server {
     ~Tie();
     Tie(const Tie&) = delete;
     Tie& operator=(const Tie&) = delete;
+    int socket() const { return socket_; }
 
    private:
     friend class Server;

@@ -18,8 +18,7 @@ std::string purge_statement(const sql::Syntax& syntax, const std::string& table,
   const std::string old = syntax.dynamic_types
                               ? "created_at < " + syntax.after_ms("-$1")
                               : syntax.older_than_ms("created_at", sql::ColumnKind::instant, "$1");
-  return syntax.delete_some(
-      table, key, table + " WHERE " + old + " ORDER BY created_at" + syntax.limit(kChunk));
+  return syntax.delete_some(table, key, old, "created_at", std::to_string(kChunk));
 }
 
 async<Result<milliseconds>> purge_round(InboxJanitor janitor) {

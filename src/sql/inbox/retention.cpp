@@ -1,23 +1,22 @@
 #include "sql/inbox/retention.hpp"
 
-#include "sql/dialect/store_sql.hpp"
+#include "sql/dialect/table.hpp"
 
 namespace drom {
 namespace {
 
 // The row of the inbox itself has an empty consumer.
-constexpr const char* kInfoColumns =
-    "(inbox varchar(63) NOT NULL, consumer {text} NOT NULL, source {text} NOT NULL, "
-    "retention_ms bigint NOT NULL, PRIMARY KEY (inbox, consumer))";
 constexpr const char* kRetentions =
     "SELECT inbox, retention_ms FROM drom_inbox_info WHERE consumer = '' ORDER BY inbox";
 
 async<Result<void>> record(sql::Database& database, List row) {
   const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
-  const std::string upsert = syntax.fill(
-      "INSERT INTO drom_inbox_info (inbox, consumer, source, retention_ms) VALUES ($1{text}, "
-      "$2{text}, $3{text}, $4{bigint}) {conflict} source = $3{text}, retention_ms = $4{bigint}",
-      {{"conflict", syntax.on_conflict("inbox, consumer")}});
+  const std::string upsert =
+      syntax.fill(syntax.upsert({"drom_inbox_info",
+                                 "inbox, consumer, source, retention_ms",
+                                 "VALUES ($1{text}, $2{text}, $3{text}, $4{bigint})",
+                                 "inbox, consumer",
+                                 {"source", "retention_ms"}}));
   const Result<sql::Rows> written = co_await database.execute(upsert, std::move(row));
   if (!written) co_return written.error();
   co_return Result<void>();
@@ -38,9 +37,14 @@ async<Result<std::vector<InboxRetention>>> inbox_retentions(sql::Database& datab
 async<Result<void>> prepare_inbox_info(sql::Database& database) {
   const Result<sql::Rows> there = co_await database.execute(kRetentions, List());
   if (there) co_return Result<void>();
-  const sql::StoreSql& types = sql::Syntax::of(database.dialect()).stores;
-  const std::string create = types.create_table(
-      "drom_inbox_info", sql::fill(kInfoColumns, {{"text", types.text("200")}}) + types.charset());
+  const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
+  const std::string text = syntax.stores.text("200") + " NOT NULL";
+  const sql::Table table{.name = "drom_inbox_info",
+                         .columns = {"inbox varchar(63) NOT NULL", "consumer " + text,
+                                     "source " + text, "retention_ms bigint NOT NULL"},
+                         .primary_key = "inbox, consumer",
+                         .options = syntax.stores.charset()};
+  const std::string create = table_ddl(syntax, table);
   co_return co_await database.script(create);
 }
 

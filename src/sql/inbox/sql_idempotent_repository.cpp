@@ -21,6 +21,13 @@ constexpr size_t kInboxClaimsMax = 100'000;
 // Aliases are keys of this consumer, so they need no grant and expire with the keys before them.
 constexpr std::string_view kAliases = "drom.aliases";
 
+// Only a new key affects exactly one row.
+std::string insert_key(const sql::Syntax& syntax, const std::string& table) {
+  const std::string row = " " + table + " (consumer, message_id) VALUES ($1, $2)";
+  if (syntax.stores.inbox_duplicate) return "INSERT INTO" + row + syntax.stores.inbox_duplicate();
+  return syntax.insert_new() + row + syntax.unless_known();
+}
+
 class SqlIdempotentRepository final : public IdempotentRepository, public StoredKeys {
  public:
   SqlIdempotentRepository(sql::Database& database, const std::string& table,
@@ -29,10 +36,10 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
         syntax_(sql::Syntax::of(database.dialect())),
         table_(table),
         consumer_(std::move(consumer)),
-        insert_("INSERT INTO " + table + " (consumer, message_id) VALUES ($1, $2)" +
-                syntax_.stores.inbox_duplicate()),
-        remove_("DELETE FROM " + table + " WHERE consumer = $1 AND message_id = $2"),
-        contains_("SELECT 1 FROM " + table + " WHERE consumer = $1 AND message_id = $2") {}
+        insert_(insert_key(syntax_, table)),
+        of_key_(" FROM " + table + " WHERE consumer = $1 AND " + syntax_.same("message_id", "$2")),
+        remove_("DELETE" + of_key_),
+        contains_("SELECT 1" + of_key_) {}
 
   async<Result<bool>> add(std::string_view consumer, std::string_view key,
                           Exchange& exchange) override {
@@ -151,8 +158,7 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   using Claim = std::tuple<uint64_t, std::string, std::string>;  // exchange, consumer, key
 
   std::string select_created() const {
-    return "SELECT " + syntax_.stores.inbox_created() + " FROM " + table_ +
-           " WHERE consumer = $1 AND message_id = $2";
+    return "SELECT " + syntax_.stores.inbox_created() + of_key_;
   }
 
   // Outside of a transaction, a failover can lose the key and another delivery store it again. Its
@@ -198,6 +204,7 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   std::string table_;
   std::string consumer_;  // empty: each step has its own
   std::string insert_;
+  std::string of_key_;
   std::string remove_;
   std::string contains_;
   std::optional<bool> has_times_;        // a table of the user's can lack created_at
@@ -319,8 +326,7 @@ std::string inbox_ddl(sql::Dialect dialect, const std::string& table) {
 }
 
 async<Result<void>> prepare_inbox(sql::Database& database, std::string table) {
-  const std::string probe =
-      "SELECT consumer, message_id FROM " + table + sql::Syntax::of(database.dialect()).limit("0");
+  const std::string probe = "SELECT consumer, message_id FROM " + table + " WHERE 1 = 0";
   List none;
   Result<sql::Rows> there = co_await database.execute(probe, std::move(none));
   if (there) co_return Result<void>();

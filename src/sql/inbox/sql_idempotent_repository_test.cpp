@@ -140,10 +140,9 @@ TEST_P(SqlInbox, ABatchOfKeysIsAddedInOneGoAndKnowsItsDuplicates) {
 }
 
 TEST_P(SqlInbox, OldKeysAreDeletedAChunkAtATime) {
-  run(GetParam() == sql::Dialect::mysql
-          ? "INSERT INTO drom_inbox (consumer, message_id, created_at) "
-            "SELECT 'c', concat('old', seq), '2020-01-01' FROM " +
-                series(1500)
+  run(like_mysql() ? "INSERT INTO drom_inbox (consumer, message_id, created_at) "
+                     "SELECT 'c', concat('old', seq), '2020-01-01' FROM " +
+                         series(1500)
       : GetParam() == sql::Dialect::sqlite
           ? "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500) "
             "INSERT INTO drom_inbox SELECT 'c', 'old' || i, '2020-01-01T00:00:00.000Z' FROM n"

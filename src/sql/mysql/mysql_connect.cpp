@@ -1,6 +1,5 @@
 // Session setup: connection, TLS and settings.
 #include <dlfcn.h>
-#include <signal.h>
 
 #include <algorithm>
 #include <charconv>
@@ -28,14 +27,6 @@ SELECT t, timestampdiff(SECOND, '1970-01-01', from_unixtime(t)) - t FROM c ORDER
 
 unsigned whole_seconds(milliseconds time) {
   return static_cast<unsigned>(std::chrono::ceil<std::chrono::seconds>(time).count());
-}
-
-// OpenSSL writes without MSG_NOSIGNAL, so a closed socket would raise SIGPIPE.
-void block_sigpipe() {
-  sigset_t pipe;
-  sigemptyset(&pipe);
-  sigaddset(&pipe, SIGPIPE);
-  pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
 }
 
 // The tar archive has the client's authentication plugins beside the client library.
@@ -76,7 +67,6 @@ MysqlConnection::MysqlConnection(const MysqlOptions& options)
 
 Result<std::unique_ptr<MysqlConnection>> MysqlConnection::connect(
     const MysqlOptions& options, ServerPtr server, const credentials::Credential& login) {
-  block_sigpipe();
   std::unique_ptr<MysqlConnection> self(new MysqlConnection(options));
   self->identity_.place = std::move(server);
   if (Result<void> ready = self->dial(login); !ready) return ready.error();

@@ -1,10 +1,7 @@
 #include "sql/mysql/mysql_connection.hpp"
 
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <cctype>
-#include <cerrno>
 
 #include "rt/failpoint.hpp"
 #include "sql/driver_error.hpp"
@@ -109,11 +106,19 @@ bool MysqlConnection::usable() const {
 bool MysqlConnection::still_there() const {
   if (identity_.place->is_left()) return false;
   my_socket socket = -1;
-  if (mariadb_get_infov(handle_.get(), MARIADB_CONNECTION_SOCKET, &socket) != 0) return false;
-  // The server sends nothing on an idle session unless it is closing it.
-  char byte = 0;
-  const auto got = ::recv(socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-  return got < 0 && (errno == EAGAIN || errno == EINTR);
+  return mariadb_get_infov(handle_.get(), MARIADB_CONNECTION_SOCKET, &socket) == 0 &&
+         is_silent(socket);
+}
+
+// KILL QUERY goes over a session of its own.
+BlockingSession::Canceller MysqlConnection::canceller() const {
+  return [&options = options_, target = identity_](const credentials::Credential& login, bool) {
+    const Result<std::unique_ptr<MysqlConnection>> other = connect(options, target.place, login);
+    if (!other) return false;
+    // Behind a load balancer the number can be that of a stranger's session on another server.
+    return (*other)->identity_.server != target.server ||
+           (*other)->execute({"KILL QUERY " + std::to_string(target.session), {}}).ok();
+  };
 }
 
 Result<void> MysqlConnection::run_text(const std::string& sql) {
@@ -289,7 +294,7 @@ Result<void> MysqlConnection::script(const std::string& text) {
   MYSQL* const mysql = handle_.get();
   if (Result<void> entered = enter_zone(true); !entered) return entered;
   if (mysql_set_server_option(mysql, MYSQL_OPTION_MULTI_STATEMENTS_ON) != 0) return failure();
-  Result<void> done = begin();
+  Result<void> done = begin(Isolation::server_default);
   if (done && mysql_real_query(mysql, text.data(), text.size()) != 0) done = failure();
   while (done) {
     if (const Metadata rows{mysql_store_result(mysql)}; !rows && mysql_errno(mysql) != 0)
@@ -306,6 +311,22 @@ Result<void> MysqlConnection::script(const std::string& text) {
     if (done) done = failure();
   }
   return done;
+}
+
+Result<void> MysqlConnection::script_between(const std::string& before, const std::string& text,
+                                             const std::string& after) {
+  const bool entered = execute({before, {}}).ok();
+  Result<void> done = script(text);
+  if (entered && !broken_ && !execute({after, {}})) broken_ = true;
+  return done;
+}
+
+Result<void> MysqlConnection::initialize(const std::string& text) {
+  const std::string wait_s = std::to_string(options_.statement_timeout.count() / 1000);
+  return script_between(
+      "SELECT GET_LOCK(@drom_init := concat_ws(':', 'drom_init', crc32(database())), " + wait_s +
+          ")",
+      text, "SELECT RELEASE_LOCK(@drom_init)");
 }
 
 }  // namespace drom::sql

@@ -1,5 +1,4 @@
-// One MariaDB or MySQL session over libmariadb: settings, prepared statements, values. Every call
-// blocks, so it runs on a worker thread (lane), one at a time. Owned by the pool.
+// One MariaDB or MySQL session over libmariadb: settings, prepared statements, values.
 #pragma once
 
 #include <mariadb/mysql.h>
@@ -11,7 +10,7 @@
 
 #include "drom/base/time.hpp"
 #include "drom/sql/database.hpp"
-#include "sql/failover/server.hpp"
+#include "sql/blocking/session.hpp"
 #include "sql/mysql/mysql_text.hpp"
 #include "sql/server_options.hpp"
 #include "sql/session_zone.hpp"
@@ -38,39 +37,34 @@ struct MysqlOptions : ServerOptions {
   Tls tls_for(const std::string& name) const;  // never `automatic`
 };
 
-class MysqlConnection {
+class MysqlConnection final : public BlockingSession {
  public:
   static Result<std::unique_ptr<MysqlConnection>> connect(const MysqlOptions& options,
                                                           ServerPtr server,
                                                           const credentials::Credential& login);
-  ~MysqlConnection() = default;
-  MysqlConnection(const MysqlConnection&) = delete;
-  MysqlConnection& operator=(const MysqlConnection&) = delete;
 
-  // After an error of kind not_connected the outcome is unknown. Check usable() after any error.
-  Result<Rows> execute(const Command& command);
-  Result<void> script(const std::string& text);
-  Result<void> begin(Isolation level = Isolation::server_default);
-  Result<void> commit();
+  Result<Rows> execute(const Command& command) override;
+  Result<void> script(const std::string& text) override;
+  // A server that refuses `before`, as Galera does with named locks, runs the script all the same.
+  Result<void> script_between(const std::string& before, const std::string& text,
+                              const std::string& after);
+  Result<void> initialize(const std::string& text) override;
+  Result<void> begin(Isolation level) override;
+  Result<void> commit() override;
+  void roll_back() override;
+  Result<bool> server_is_read_only() override;
+  Canceller canceller() const override;
+  const ServerPtr& place() const override { return identity_.place; }
+  bool in_transaction() const override;
+  bool usable() const override;
+  bool still_there() const override;
 
+ private:
   struct Identity {
     std::string server;  // as the server names itself
     unsigned long session = 0;
     ServerPtr place;
   };
-  const Identity& identity() const { return identity_; }
-  Result<bool> server_is_read_only();
-
-  // As last reported by the server.
-  bool in_transaction() const;
-  // Leaves no transaction open, or leaves the session unusable.
-  void roll_back();
-  // The session is alive as far as we know, and has the settings that we gave it.
-  bool usable() const;
-  // False if the server has closed the socket. Does not wait. For idle sessions only.
-  bool still_there() const;
-
- private:
   struct Closer {
     void operator()(MYSQL* handle) const { mysql_close(handle); }
   };

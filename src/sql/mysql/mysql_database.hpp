@@ -16,8 +16,7 @@ class io_context;
 
 namespace drom::sql {
 
-// `clock` only times waits for hints. Waits for the server or a session use real time, because they
-// wait for real I/O. All arguments outlive the database.
+// See LaneDriver.
 std::shared_ptr<Database> make_mysql(MysqlOptions options, boost::asio::io_context& io,
                                      Clock& clock, Log& log);
 

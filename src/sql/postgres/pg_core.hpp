@@ -19,7 +19,7 @@
 namespace drom::sql {
 
 struct PgCore : SessionPool<PostgresOptions, PgConnection> {
-  static constexpr const char* kServer = "PostgreSQL";
+  static const char* product() { return "PostgreSQL"; }
 
   using SessionPool::SessionPool;
   ServerFinder::Plan plan();

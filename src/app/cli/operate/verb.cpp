@@ -35,9 +35,10 @@ CLI::Option* Verb::filter(const char* name, std::string& target, const char* typ
 
 void Verb::asks(Command command, int& exit_code, Ask ask) {
   Where& where = options->where;
-  value("--url", where.url, "URL",
-        "A database (SQLite file, postgresql://, mysql://), or a management port (http://, "
-        "https://) with DROM_MANAGEMENT_TOKEN");
+  value(
+      "--url", where.url, "URL",
+      "A database (SQLite file, postgresql://, mysql://, sqlserver://), or a management port (http://, "
+      "https://) with DROM_MANAGEMENT_TOKEN");
   value("--process", where.process, "NAME|PID", "One of the processes that `drom ps` lists");
   value("--routes", where.routes.files, "FILE|DIR",
         "The databases of these routes; nothing starts");

@@ -158,6 +158,7 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     if (text.size() > durable::kKeyBytesMax)
       return Error(ErrorKind::data, "the correlation key is longer than 1000 bytes",
                    "use a part or a hash");
+    if (repository_.pads && text.ends_with('\0')) return durable::padded_key();
     const Result<int64_t> timeout = o_.timeout_of(exchange, scope);
     if (!timeout) return timeout.error();
     take_flag(exchange.properties, kCompleteCurrent);  // only a strategy gives this signal

@@ -9,6 +9,7 @@ const OutboxSql& OutboxSql::of(const Syntax& syntax) {
   switch (syntax.dialect) {
     case sql::Dialect::postgres: return kPostgresOutbox;
     case sql::Dialect::mysql: return kMysqlOutbox;
+    case sql::Dialect::sqlserver: return kSqlserverOutbox;
     case sql::Dialect::sqlite: break;
   }
   return kSqliteOutbox;

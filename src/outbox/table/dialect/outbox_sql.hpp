@@ -16,8 +16,9 @@ struct OutboxSql {
   // The table {0} and its indexes, whose names begin with {1}. Each column has a line of its own.
   Piece<2> table;
   Piece<0> trouble_table;
-  Piece<2> archive_column;  // {0} of the type {1}
+  Piece<3> archive_column;  // {0} of the type {1}, whose COLLATE clause is {2}
   Piece<0> archive_end;     // drom_archived_at, and what follows it
+  Piece<0> add_column;      // in ALTER TABLE
   Flag adds_computed;       // ALTER TABLE can add a primary key, or a default that is computed
   Piece<0> status_type;     // these three are advice for a foreign table
   Piece<2> add_counter;     // to the table {0}, as the column {1}
@@ -29,6 +30,8 @@ struct OutboxSql {
   Statements (&statements)(const TableShape& shape, SentPolicy sent);
   // What follows FROM to read the rows `t` that mark_sent changes next, in the order of their ids.
   std::string (&rows_to_mark)(const Syntax& syntax, const TableShape& shape);
+  Piece<0> before_copy;     // in the same statement, with its parameters
+  Flag marks_in_pairs;      // see fingerprint_list()
   Piece<0> follow_indexes;  // for the rest of a transaction
   Piece<0> waiting_key;     // the column with the key in the index of rows that block others
   Piece<2> among_ids;       // as Syntax::in_ids, for a condition that is checked on every row
@@ -38,11 +41,12 @@ struct OutboxSql {
   // The rows of a foreign table; see row_ids.hpp.
   // Sets id_of_name and hash_of_id. A hash has 53 bits, so that it survives as a double in JSON.
   void (&name_rows_by)(const sql::CatalogColumn& column, TableShape& shape);
-  Piece<2> row_name;     // from the id column {0}, which is {1} as a text
-  Piece<2> event_id;     // the same
-  Piece<1> bytes_text;   // a column of bytes as a text
-  Piece<2> add_value;    // adds the column {0} to the unfinished fingerprint {1}
-  Piece<2> add_instant;  // the same for a time
+  Piece<2> row_name;    // from the id column {0}, which is {1} as a text
+  Piece<2> event_id;    // the same
+  Piece<1> bytes_text;  // a column of bytes as a text
+  Piece<1> time_text;   // that sorts like the time, if Syntax::as_text does not
+  // Adds a column to an unfinished fingerprint.
+  std::string (&add_value)(ColumnKind kind, const std::string& column, const std::string& before);
   Piece<1> fingerprint;  // finishes it
   Piece<2> among_names;  // whether {0} is {1} for a name drom_ids.value in the list $1
   // Null unless a statement must join a list to find its rows by an index. The forms are then
@@ -67,7 +71,7 @@ struct OutboxSql {
   Piece<2> assign_bytes;
   Piece<3> assign_text;  // the column has the type {2}
 
-  // One of these two tells of open writers of a table, unless the database has a single writer.
+  // One of these two can tell of open writers of a table.
   Piece<0> writers;     // of the table $1, each with a lasting name or ""
   Piece<2> lock_range;  // fails if a row of {0}, bare {1}, with an id in ($1, $2] is locked
   // Each returns a session's id, the age of its transaction in ms, its state and last statement.
@@ -78,6 +82,6 @@ struct OutboxSql {
   Piece<1> end_session;
 };
 
-extern const OutboxSql kSqliteOutbox, kPostgresOutbox, kMysqlOutbox;
+extern const OutboxSql kSqliteOutbox, kPostgresOutbox, kMysqlOutbox, kSqlserverOutbox;
 
 }  // namespace drom::outbox

@@ -8,7 +8,9 @@ namespace {
 std::string is_busy(const Syntax& syntax, Ordering ordering, std::string_view id,
                     const std::string& key) {
   const std::string listed = among_ids(syntax, id, "$1");
-  return ordering == Ordering::key ? "(coalesce(" + key + ", '') = '' AND " + listed + ")" : listed;
+  return ordering == Ordering::key
+             ? "(" + syntax.same("coalesce(" + key + ", '')", "''") + " AND " + listed + ")"
+             : listed;
 }
 
 // What a foreign table `t` adds to the words of a read. Its failures are the rows `x` of drom_trouble.
@@ -18,7 +20,7 @@ std::string fill_foreign(const Syntax& syntax, const TableShape& shape, std::str
   if (shape.by_name()) extras += ", " + entry_sql(syntax, shape, "t");
   std::string order = "ORDER BY " + lookup_sql(syntax, shape, "t");
   if (shape.by_name())  // a row without an id could never be marked
-    order = "AND coalesce(" + column_sql(syntax, shape.event_id, "t") + " IS NOT NULL, false)" +
+    order = "AND " + syntax.is_true(column_sql(syntax, shape.event_id, "t") + " IS NOT NULL") +
             (shape.order.empty() ? "" : " ORDER BY " + shape.order);
   return sql::fill(
       std::move(text),
@@ -29,7 +31,7 @@ std::string fill_foreign(const Syntax& syntax, const TableShape& shape, std::str
        {"created", time_sql(syntax, shape.created, "t")},
        {"extras", extras + ", {fingerprint}"},
        // Hashes have no order, so a failed row holds back all other rows of its key.
-       {"before", shape.by_name() ? "true" : "w.row_id < {id}"},
+       {"before", shape.by_name() ? "1 = 1" : "w.row_id < {id}"},
        {"order", order},
        {"resource", shape.trouble_name()},
        {"unsent", unsent_sql(syntax, shape, "t")},
@@ -44,17 +46,17 @@ std::string fill_foreign(const Syntax& syntax, const TableShape& shape, std::str
 void add_reads(const Syntax& syntax, const TableShape& shape, const std::string& text,
                const std::string& in_buckets, Statements& out) {
   const sql::OneMoment& now = syntax.one_moment;
-  const std::string read =
-      syntax.fill(shape.foreign() ? fill_foreign(syntax, shape, text) : text,
-                  {{"with", now.with()},
-                   {"table", shape.sql_table},
-                   {"expires_in", syntax.ms_until("t.expires_at")},
-                   {"available_past", now.is_past("t.available_at")},
-                   {"fingerprint", fingerprint_sql(syntax, shape, "t")},
-                   {"busy_ids", is_busy(syntax, shape.ordering, "{id}", "{key}")},
-                   {"busy_keys", syntax.in_texts("$2")},
-                   {"key", shape.foreign() ? text_sql(syntax, shape.key, "t") : "t.key"},
-                   {"id", id_sql(syntax, shape, "t")}});
+  const std::string read = syntax.fill(
+      shape.foreign() ? fill_foreign(syntax, shape, text) : text,
+      {{"with", now.with()},
+       {"table", shape.sql_table},
+       {"expires_in", syntax.ms_until("t.expires_at")},
+       {"available_past", now.is_past("t.available_at")},
+       {"fingerprint", fingerprint_sql(syntax, shape, "t")},
+       {"busy_ids", is_busy(syntax, shape.ordering, "{id}", "{key}")},
+       {"busy_keys", syntax.in_texts("$2")},
+       {"key", shape.foreign() ? text_sql(syntax, shape.key, "t") : key_sql(syntax, "t")},
+       {"id", id_sql(syntax, shape, "t")}});
   const std::string next = now.is_past(shape.foreign() ? "x.next_attempt_at" : "t.next_attempt_at");
   const std::string tried =
       sql::fill(read, {{"next_past", next}, {"blocker_past", now.is_past("w.next_attempt_at")}});

@@ -68,7 +68,8 @@ constexpr CatalogSql kMysqlCatalog = {
     .own_tables =
         "SELECT DISTINCT if(table_schema = database(), '', table_schema), table_name FROM "
         "information_schema.columns WHERE (column_name = 'payload_bytes' AND privileges LIKE '%select%') OR table_name = 'drom_lease'",
-    .explain = "EXPLAIN {0}",
+    .explain = explain_plainly,
+    .lacks_snapshots = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
         "WHERE table_schema = database() AND (table_schema, table_name) IN (SELECT table_schema, "
@@ -81,6 +82,7 @@ constexpr CatalogSql kMysqlCatalog = {
     .skip_numbers = "ALTER TABLE {1} AUTO_INCREMENT = 10000",
     .url_scheme = "mariadb",
     .url_database = "",
+    .after_create = "",
     .before_drop = "",
     .drop_database = "DROP DATABASE {0}",
 };

@@ -4,6 +4,7 @@ namespace drom::sql {
 
 constexpr StoreSql kMysqlStores = {
     .create_table = "CREATE TABLE IF NOT EXISTS {0} {1}",
+    .own_table = nullptr,
     .text = "varchar({0})",
     // utf8mb4_bin ignores trailing blanks.
     .exact = " /*M! COLLATE utf8mb4_nopad_bin */ /*!80017 COLLATE utf8mb4_0900_bin */",
@@ -31,8 +32,7 @@ constexpr StoreSql kMysqlStores = {
     .member = "concat($1, '@', $2)",
     .member_of = "concat({0}, '@', {1}) COLLATE utf8mb4_bin",
     .is_member = "left(resource, char_length($1) + 1) = concat($1, '@')",
-    .heartbeat =
-        " VALUES ({member}, -1, $4, 0, {expires}) ON DUPLICATE KEY UPDATE expires_at = {expires}",
+    .past_locked = "",
     .skip_owners = "",
     .seed_buckets =
         "INSERT IGNORE INTO drom_lease (resource, bucket, owner, token, expires_at) SELECT $1, j.b, "
@@ -74,7 +74,6 @@ constexpr StoreSql kMysqlStores = {
         "(ticket varchar(64) CHARACTER SET ascii COLLATE ascii_bin PRIMARY KEY, label blob NOT "
         "NULL, payload longblob NOT NULL) ENGINE=InnoDB",
     .request_key = "varbinary(255)",
-    .request_index = ", INDEX (created_at)) ENGINE=InnoDB;",
 };
 
 }  // namespace drom::sql

@@ -75,6 +75,10 @@ Command postgres_indexes(std::string table) {
       {std::move(table)}};
 }
 
+Command explain_verbose(Command statement) {
+  return {"EXPLAIN VERBOSE " + statement.sql, std::move(statement.params)};
+}
+
 }  // namespace
 
 constexpr CatalogSql kPostgresCatalog = {
@@ -92,7 +96,8 @@ constexpr CatalogSql kPostgresCatalog = {
         "'p') AND NOT c.relispartition AND c.relpersistence <> 't' AND has_schema_privilege(n.oid, 'USAGE') AND "
         "has_table_privilege(c.oid, 'SELECT') AND (left(c.relname, 5) = 'drom_' OR EXISTS (SELECT 1 FROM "
         "pg_attribute WHERE attrelid = c.oid AND attname = 'payload_bytes'))",
-    .explain = "EXPLAIN VERBOSE {0}",
+    .explain = explain_verbose,
+    .lacks_snapshots = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
         "WHERE table_schema NOT IN ('pg_catalog', 'information_schema') AND (table_schema, "
@@ -106,6 +111,7 @@ constexpr CatalogSql kPostgresCatalog = {
     // libpq lets a parameter win over the path and over an earlier parameter.
     .url_database = "dbname={0}",
     // A slot stays active for a moment after its reader has gone, and FORCE does not end that.
+    .after_create = "",
     .before_drop =
         "DO $$ BEGIN FOR i IN 1..100 LOOP EXIT WHEN NOT EXISTS (SELECT FROM pg_replication_slots "
         "WHERE active AND database = '{0}'); PERFORM pg_sleep(0.1); END LOOP; END $$",

@@ -120,6 +120,7 @@ constexpr ServerChecks kPostgresChecks = {
         "session_user AND NOT rolsuper))",
     .durable_commits = "synchronous_commit = on",
     .grantee = "SELECT quote_ident(current_user)",
+    .grant_create = "GRANT CREATE ON {0} TO {1}",
     .allows = postgres_allows,
     .lacks_create = postgres_lacks_create,
     .with_login_cure = with_login_cure,

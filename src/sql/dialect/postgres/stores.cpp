@@ -4,6 +4,7 @@ namespace drom::sql {
 
 constexpr StoreSql kPostgresStores = {
     .create_table = "CREATE TABLE IF NOT EXISTS {0} {1}",
+    .own_table = nullptr,
     .text = "text",
     .exact = "",
     .long_text = "text",
@@ -30,9 +31,7 @@ constexpr StoreSql kPostgresStores = {
     .member = "$1::text || '@' || $2::text",
     .member_of = "{0} || '@' || {1}",
     .is_member = "substr(resource, 1, length($1::text) + 1) = $1::text || '@'",
-    .heartbeat =
-        "\nVALUES ({member}, -1, $4{text}, 0, {expires})\nON CONFLICT (resource, bucket) DO UPDATE "
-        "SET expires_at = excluded.expires_at",
+    .past_locked = "",
     // After an outage, each owner locks its own expired rows and would wait for the other's.
     .skip_owners =
         " AND resource IN (SELECT resource FROM drom_lease WHERE bucket < 0 AND {expired} FOR "
@@ -58,7 +57,7 @@ RETURNING bucket, token)",
     .inbox_text = "text",
     .inbox_default = "now()",
     .inbox_counter = "",
-    .inbox_duplicate = " ON CONFLICT DO NOTHING",
+    .inbox_duplicate = "",
     .inbox_created = "extract(epoch FROM created_at)::text",
     // These tables swing between empty and full, and the plan for the empty one would stay.
     // The timeout frees the locks of a frozen process.
@@ -85,7 +84,6 @@ RETURNING bucket, token)",
     .claim_columns =
         "(ticket text COLLATE \"C\" PRIMARY KEY, label bytea NOT NULL, payload bytea NOT NULL)",
     .request_key = "text",
-    .request_index = "); CREATE INDEX IF NOT EXISTS {1}_created ON {0} (created_at);",
 };
 
 }  // namespace drom::sql

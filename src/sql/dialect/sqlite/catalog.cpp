@@ -63,7 +63,8 @@ constexpr CatalogSql kSqliteCatalog = {
     .no_such_table = "",
     .ignores_case = true,
     .own_tables = "",
-    .explain = "EXPLAIN {0}",
+    .explain = explain_plainly,
+    .lacks_snapshots = "",
     .all_columns =
         "SELECT 'main', t.name, (SELECT max(name) FROM pragma_table_info(t.name) WHERE pk > 0 HAVING "
         "count(*) = 1 AND upper(max(type)) = 'INTEGER'), 'rowid' FROM sqlite_master AS t WHERE type = 'table' ORDER BY 2",
@@ -72,6 +73,7 @@ constexpr CatalogSql kSqliteCatalog = {
     .skip_numbers = "",
     .url_scheme = "",
     .url_database = "",
+    .after_create = "",
     .before_drop = "",
     .drop_database = "",
 };

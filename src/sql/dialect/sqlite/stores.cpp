@@ -4,6 +4,7 @@ namespace drom::sql {
 
 constexpr StoreSql kSqliteStores = {
     .create_table = "CREATE TABLE IF NOT EXISTS {0} {1}",
+    .own_table = nullptr,
     .text = "text",
     .exact = "",
     .long_text = "text",
@@ -30,9 +31,7 @@ constexpr StoreSql kSqliteStores = {
     .member = "$1 || '@' || $2",
     .member_of = "{0} || '@' || {1}",
     .is_member = "substr(resource, 1, length($1) + 1) = $1 || '@'",
-    .heartbeat =
-        "\nVALUES ({member}, -1, $4{text}, 0, {expires})\nON CONFLICT (resource, bucket) DO UPDATE "
-        "SET expires_at = excluded.expires_at",
+    .past_locked = "",
     .skip_owners = "",
     .seed_buckets = "",
     .claim_buckets = R"(INSERT INTO drom_lease AS l (resource, bucket, owner, token, expires_at)
@@ -50,7 +49,7 @@ RETURNING bucket, token)",
     .inbox_text = "text",
     .inbox_default = "(strftime('%Y-%m-%dT%H:%M:%fZ', 'now'))",
     .inbox_counter = "",
-    .inbox_duplicate = " ON CONFLICT DO NOTHING",
+    .inbox_duplicate = "",
     .inbox_created = "CAST(created_at AS text)",
     .follow_indexes = "",
     .only_lock = "",
@@ -68,7 +67,6 @@ RETURNING bucket, token)",
         "FROM json_each($9)) AS j",
     .claim_columns = "(ticket text PRIMARY KEY, label blob NOT NULL, payload blob NOT NULL)",
     .request_key = "text",
-    .request_index = "); CREATE INDEX IF NOT EXISTS {1}_created ON {0} (created_at);",
 };
 
 }  // namespace drom::sql

@@ -182,6 +182,11 @@ std::string my_join_list(const std::string& table, const Listed& listed) {
          (by_name ? sql::fill_arguments(listed.of_name, {entry}) : entry);
 }
 
+std::string my_add_value(ColumnKind /*kind*/, const std::string& column,
+                         const std::string& before) {
+  return before + ", CAST(" + column + " AS BINARY)";
+}
+
 }  // namespace
 
 constexpr OutboxSql kMysqlOutbox = {
@@ -232,6 +237,7 @@ constexpr OutboxSql kMysqlOutbox = {
         "drom_archived_at timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)\n  /*!80023 , "
         "drom_archive_id bigint NOT NULL AUTO_INCREMENT INVISIBLE PRIMARY KEY */\n) ENGINE=InnoDB "
         "CHARACTER SET utf8mb4 COLLATE utf8mb4_bin",
+    .add_column = "ADD COLUMN",
     .adds_computed = true,
     .status_type = "varchar(20)",
     .add_counter = "ALTER TABLE {0} ADD COLUMN {1} bigint NOT NULL AUTO_INCREMENT UNIQUE;",
@@ -240,6 +246,8 @@ constexpr OutboxSql kMysqlOutbox = {
     .unless_namesake = "",
     .statements = my_statements,
     .rows_to_mark = my_rows_to_mark,
+    .before_copy = "",
+    .marks_in_pairs = true,
     .follow_indexes = "",
     .waiting_key = "waiting_key",
     .among_ids =
@@ -251,8 +259,8 @@ constexpr OutboxSql kMysqlOutbox = {
     .row_name = "{1}",
     .event_id = "{1}",
     .bytes_text = "lower(hex({0}))",
-    .add_value = "{1}, CAST({0} AS BINARY)",
-    .add_instant = "{1}, CAST({0} AS BINARY)",
+    .time_text = "",
+    .add_value = my_add_value,
     .fingerprint =
         "CAST((crc32(reverse(concat_ws(',', {0}))) & 2097151) << 32 | crc32(concat_ws(',', {0})) "
         "AS SIGNED)",

@@ -85,6 +85,13 @@ async<Result<void>> check_zone(sql::Database& database, std::string table) {
                   "ALTER TABLE " + table + changes);
 }
 
+std::string pg_add_value(ColumnKind kind, const std::string& column, const std::string& before) {
+  // The text of a time depends on the session's zone.
+  if (kind == ColumnKind::instant)
+    return "hashfloat8extended(coalesce(date_part('epoch', " + column + "), 1), " + before + ")";
+  return "hashtextextended(coalesce(" + column + "::text, ''), " + before + ")";
+}
+
 }  // namespace
 
 constexpr OutboxSql kPostgresOutbox = {
@@ -126,6 +133,7 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
 )",
     .archive_column = "{0} {1}",
     .archive_end = "drom_archived_at timestamptz NOT NULL DEFAULT now()\n)",
+    .add_column = "ADD COLUMN",
     .adds_computed = true,
     .status_type = "text",
     .add_counter = "ALTER TABLE {0} ADD COLUMN {1} bigserial; CREATE INDEX ON {0} ({1});",
@@ -134,6 +142,8 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .unless_namesake = " AND NOT EXISTS (SELECT 1 FROM pg_class WHERE relname = lower('{0}'))",
     .statements = postgres_statements,
     .rows_to_mark = standard_rows_to_mark,
+    .before_copy = "",
+    .marks_in_pairs = false,
     // Without fresh statistics, every read would collect and sort the whole backlog.
     .follow_indexes =
         "SELECT set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', "
@@ -150,9 +160,8 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .row_name = "{1}",
     .event_id = "{1}",
     .bytes_text = "{0}::text",
-    .add_value = "hashtextextended(coalesce({0}::text, ''), {1})",
-    // The text of a time depends on the session's zone.
-    .add_instant = "hashfloat8extended(coalesce(date_part('epoch', {0}), 1), {1})",
+    .time_text = "",
+    .add_value = pg_add_value,
     .fingerprint = "{0}",
     .among_names =
         "{0} = ANY(ARRAY(SELECT {1} FROM jsonb_array_elements_text($1::text::jsonb) AS "

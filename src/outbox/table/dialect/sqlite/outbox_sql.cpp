@@ -22,6 +22,11 @@ void sqlite_name_rows_by(const sql::CatalogColumn& /*column*/, TableShape& shape
   shape.hash_of_id = "drom_hash({0})";
 }
 
+std::string sqlite_add_value(ColumnKind /*kind*/, const std::string& column,
+                             const std::string& before) {
+  return before + " || quote(" + column + ")";
+}
+
 }  // namespace
 
 constexpr OutboxSql kSqliteOutbox = {
@@ -66,6 +71,7 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .archive_column = "{0} {1}",
     .archive_end =
         "drom_archived_at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now'))\n)",
+    .add_column = "ADD COLUMN",
     .adds_computed = false,
     .status_type = "TEXT",
     .add_counter = "create the table anew with {1} INTEGER PRIMARY KEY AUTOINCREMENT",
@@ -74,6 +80,8 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .unless_namesake = "",
     .statements = sqlite_statements,
     .rows_to_mark = standard_rows_to_mark,
+    .before_copy = "",
+    .marks_in_pairs = false,
     .follow_indexes = "",
     .waiting_key = "key",
     .among_ids = "({0} IN (SELECT value FROM json_each({1})))",
@@ -87,8 +95,8 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .row_name = "quote({0})",
     .event_id = "CASE typeof({0}) WHEN 'blob' THEN lower(hex({0})) ELSE {1} END",
     .bytes_text = "CAST({0} AS TEXT)",
-    .add_value = "{1} || quote({0})",
-    .add_instant = "{1} || quote({0})",
+    .time_text = "",
+    .add_value = sqlite_add_value,
     .fingerprint = "drom_hash({0})",
     .among_names = "{0} IN (SELECT {1} FROM json_each($1) AS drom_ids)",
     .join_list = nullptr,

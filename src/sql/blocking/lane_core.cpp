@@ -1,31 +1,52 @@
-#include "sql/mysql/mysql_core.hpp"
+#include "sql/blocking/lane_core.hpp"
+
+#include <sys/socket.h>
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <cerrno>
+#include <csignal>
 
 #include "sql/route_call.hpp"
+#include "sql/tokens.hpp"
 
 namespace drom::sql {
 namespace {
 
 constexpr std::string_view kNoSession = "the new session has ended at once";
 
-credentials::Login login_at(const MysqlOptions& options, const ServerAddress& address) {
-  if (!options.login.changes())
-    return credentials::Login(
-        credentials::Credential{.user = options.user, .secret = options.password});
-  return options.further_hosts.empty() ? options.login
-                                       : options.login.at(address.host, address.port);
+credentials::Login login_at(const LaneOptions& options, const ServerAddress& address) {
+  const bool differs = options.login.changes() && options.hosts.size() > 1;
+  return differs ? options.login.at(address.host, address.port) : options.login;
 }
 
-async<Result<void>> open_session(MysqlWorker& worker, const MysqlOptions& options) {
+// OpenSSL writes without MSG_NOSIGNAL, so a closed socket would raise SIGPIPE.
+void block_sigpipe() {
+  sigset_t pipe;
+  sigemptyset(&pipe);
+  sigaddset(&pipe, SIGPIPE);
+  pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
+}
+
+Result<void> make_ready(LaneWorker& worker) {
+  // Detect a session that was closed while idle (server restart) before sending anything.
+  if (worker.connection && !worker.connection->still_there()) {
+    worker.connection->place()->doubted = true;
+    worker.connection.reset();
+  }
+  if (worker.connection) return {};
+  return Error(ErrorKind::not_connected, std::string(kNoSession));
+}
+
+async<Result<void>> open_session(LaneWorker& worker, const LaneOptions& options) {
   const ServerPtr server = worker.server;
   const credentials::Login source = login_at(options, server->address);
   for (bool first = true;; first = false) {
     const Result<credentials::Credential> login = co_await source.get();
     if (!login) co_return login.error();
     const auto work = [&]() -> Result<void> {
-      auto fresh = MysqlConnection::connect(options, server, *login);
+      block_sigpipe();
+      auto fresh = options.connect(server, *login);
       if (!fresh) return fresh.error();
       worker.connection = std::move(*fresh);
       return {};
@@ -37,8 +58,8 @@ async<Result<void>> open_session(MysqlWorker& worker, const MysqlOptions& option
   }
 }
 
-async<ServerProbe> probe_mysql(MysqlCore& core, ServerPtr server) {
-  MysqlWorker worker(core.io, "my-probe");
+async<ServerProbe> probe_on_lane(LaneCore& core, ServerPtr server) {
+  LaneWorker worker(core.io, "sql-probe");
   worker.server = server;
   const Result<void> opened = co_await open_session(worker, core.options);
   if (!opened) co_return ServerProbe{opened.error(), !server->doubted.exchange(false)};
@@ -48,14 +69,16 @@ async<ServerProbe> probe_mysql(MysqlCore& core, ServerPtr server) {
   co_return ServerProbe{*read_only ? ServerRole::read_only : ServerRole::writable};
 }
 
-async<> send_kill(std::shared_ptr<MysqlCore> core, ServerPtr server,
-                  std::shared_ptr<MysqlKill> kill) {
+async<> send_kill(std::shared_ptr<LaneCore> core, ServerPtr server,
+                  std::shared_ptr<Interrupt> kill) {
   const credentials::Login source = login_at(core->options, server->address);
   Result<credentials::Credential> login = co_await source.get();
   if (!login) co_return;  // statementTimeout ends the statement
-  if (!core->kill_lane) core->kill_lane.emplace(core->io, "my-kill");
-  core->kill_lane->push(
-      [kill, &options = core->options, login = std::move(*login)] { kill->send(options, login); });
+  if (!core->kill_lane) core->kill_lane.emplace(core->io, "sql-kill");
+  core->kill_lane->push([kill, login = std::move(*login)] {
+    block_sigpipe();
+    kill->send(login);
+  });
 }
 
 Error transaction_control(const char* what, const char* state) {
@@ -73,7 +96,7 @@ void unknown_outcome(Error& error) {
     error.what += "; whether the work was committed is unknown";
 }
 
-Result<std::vector<Rows>> attempt(MysqlConnection& connection, const MysqlTrip& trip) {
+Result<std::vector<Rows>> attempt(BlockingSession& connection, const LaneTrip& trip) {
   if (trip.begin) {
     if (Result<void> begun = connection.begin(trip.isolation); !begun) return begun.error();
   } else if (!trip.alone && !connection.in_transaction()) {
@@ -109,37 +132,33 @@ Result<std::vector<Rows>> attempt(MysqlConnection& connection, const MysqlTrip& 
 
 }  // namespace
 
-async<Result<std::unique_ptr<MysqlWorker>>> MysqlWorker::connect(MysqlCore& core) {
-  co_return std::make_unique<MysqlWorker>(core.io, "my-" + core.options.name);
+async<Result<std::unique_ptr<LaneWorker>>> LaneWorker::connect(LaneCore& core) {
+  co_return std::make_unique<LaneWorker>(core.io, "sql-" + core.options.name);
 }
 
-ServerFinder::Plan MysqlCore::plan() {
+ServerFinder::Plan LaneCore::plan() {
   ServerFinder::Plan out;
-  out.hosts = options.hosts();
+  out.hosts = options.hosts;
   if (out.hosts.size() > 1) out.preferred = ServerRole::writable;
-  out.probe = [this](ServerPtr server) { return probe_mysql(*this, std::move(server)); };
+  out.probe = [this](ServerPtr server) { return probe_on_lane(*this, std::move(server)); };
   return out;
 }
 
-void make_idle(MysqlWorker& worker) {
+void make_idle(LaneWorker& worker) {
   if (!worker.connection) return;
   worker.connection->roll_back();
   if (!worker.connection->usable()) worker.connection.reset();
 }
 
-Result<void> make_ready(MysqlWorker& worker) {
-  // Detect a session that was closed while idle (server restart) before sending anything.
-  if (worker.connection && !worker.connection->still_there()) {
-    worker.connection->identity().place->doubted = true;
-    worker.connection.reset();
-  }
-  if (worker.connection) return {};
-  return Error(ErrorKind::not_connected, std::string(kNoSession));
+bool is_silent(int socket) {
+  char byte = 0;
+  const auto got = ::recv(socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+  return got < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
 bool lacks_login(const Error& error) { return error.what == kNoSession; }
 
-async<Result<void>> log_in(MysqlCore& core, MysqlWorker& worker) {
+async<Result<void>> log_in(LaneCore& core, LaneWorker& worker) {
   for (bool first = true;; first = false) {
     const Result<ServerPtr> chosen = co_await core.servers.choose();
     if (!chosen) co_return chosen.error();
@@ -151,7 +170,7 @@ async<Result<void>> log_in(MysqlCore& core, MysqlWorker& worker) {
   }
 }
 
-Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlTrip& trip) {
+Result<std::vector<Rows>> run_trip(LaneWorker& worker, const LaneTrip& trip) {
   if (trip.begin || trip.alone) {
     if (Result<void> ready = make_ready(worker); !ready) return ready.error();
   }
@@ -164,9 +183,9 @@ Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlTrip& trip) {
   return out;
 }
 
-async<Result<std::vector<Rows>>> perform(MysqlCore& core, MysqlWorker& worker, MysqlTrip trip,
+async<Result<std::vector<Rows>>> perform(LaneCore& core, LaneWorker& worker, LaneTrip trip,
                                          Cancellation* cancellation) {
-  if (cancellation) trip.kill = std::make_shared<MysqlKill>();
+  if (cancellation) trip.kill = std::make_shared<Interrupt>();
   const Cancellation::Hook hook(cancellation, [&core, &worker, &trip] {
     if (trip.kill->request())
       boost::asio::co_spawn(core.io, send_kill(core.shared_from_this(), worker.server, trip.kill),
@@ -176,15 +195,18 @@ async<Result<std::vector<Rows>>> perform(MysqlCore& core, MysqlWorker& worker, M
   Result<std::vector<Rows>> rows = co_await in_session(core, worker, work);
   if (rows || rows.error().blame != Blame::nobody || !worker.server) co_return rows;
   // The server takes no writes, so the trip has had no effect. A procedure can have committed a part.
-  if (!trip.begin && (!trip.alone || leading_word(trip.commands[0].sql) == "call")) co_return rows;
+  if (!trip.begin &&
+      (!trip.alone || is_one_of(leading_word(trip.commands[0].sql), "call exec execute")))
+    co_return rows;
   const bool replaced = co_await core.servers.replaces(worker.server);
   if (replaced) rows = co_await in_session(core, worker, work);
   co_return rows;
 }
 
-Result<void> run_script(MysqlWorker& worker, const std::string& text) {
+Result<void> run_idle(LaneWorker& worker,
+                      const std::function<Result<void>(BlockingSession&)>& work) {
   if (Result<void> ready = make_ready(worker); !ready) return ready;
-  Result<void> done = worker.connection->script(text);
+  Result<void> done = work(*worker.connection);
   make_idle(worker);
   return done;
 }

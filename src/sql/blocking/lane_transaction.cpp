@@ -1,18 +1,18 @@
-#include "sql/mysql/mysql_core.hpp"
+#include "sql/blocking/lane_core.hpp"
 
 namespace drom::sql {
 namespace {
 
 // Takes a session at its first statement. Destroyed unfinished, or cancelled in a statement, it
 // leaves the rollback to the lane.
-class MysqlTransaction final : public DriverTransaction {
+class LaneTransaction final : public DriverTransaction {
  public:
-  MysqlTransaction(std::shared_ptr<MysqlCore> core, Caller caller, Isolation level)
+  LaneTransaction(std::shared_ptr<LaneCore> core, Caller caller, Isolation level)
       : DriverTransaction(*core->real_clock),
         core_(std::move(core)),
         caller_(std::move(caller)),
         isolation_(level) {}
-  ~MysqlTransaction() override {
+  ~LaneTransaction() override {
     // The lane runs jobs in order, so the worker can be lent at once. A closed pool closes the
     // session, which is faster.
     if (lease_ && core_->opened) lease_->lane.push([&worker = *lease_] { make_idle(worker); });
@@ -21,15 +21,15 @@ class MysqlTransaction final : public DriverTransaction {
  private:
   async<Result<std::vector<Rows>>> send(std::vector<Command> commands,
                                         Cancellation* cancellation) override {
-    const std::shared_ptr<MysqlCore> core = core_;
+    const std::shared_ptr<LaneCore> core = core_;
     const bool begin = !lease_;
     if (begin) {
-      Result<MysqlLease> lease =
+      Result<LaneLease> lease =
           co_await acquire(core, caller_, Pool::Use::transaction, cancellation);
       if (!lease) co_return lease.error();
       lease_ = std::move(*lease);
     }
-    MysqlTrip trip(std::move(commands), begin, false);
+    LaneTrip trip(std::move(commands), begin, false);
     trip.isolation = isolation_;
     Result<std::vector<Rows>> rows =
         co_await perform(*core, *lease_, std::move(trip), cancellation);
@@ -38,10 +38,10 @@ class MysqlTransaction final : public DriverTransaction {
   }
 
   async<Result<void>> send_commit() override {
-    const std::shared_ptr<MysqlCore> core = core_;
+    const std::shared_ptr<LaneCore> core = core_;
     if (!lease_) co_return Result<void>();
-    const MysqlTrip trip({}, false, true);
-    MysqlWorker& worker = *lease_;
+    const LaneTrip trip({}, false, true);
+    LaneWorker& worker = *lease_;
     const auto work = [&worker, &trip] { return run_trip(worker, trip); };
     const ServerFinder::Waiting watched(core->servers);
     const Result<std::vector<Rows>> done = co_await worker.lane.call(work);
@@ -51,26 +51,26 @@ class MysqlTransaction final : public DriverTransaction {
   }
 
   async<> send_rollback() override {
-    const std::shared_ptr<MysqlCore> core = core_;
+    const std::shared_ptr<LaneCore> core = core_;
     if (!lease_) co_return;
-    MysqlWorker& worker = *lease_;
+    LaneWorker& worker = *lease_;
     const auto work = [&worker] { make_idle(worker); };
     const ServerFinder::Waiting watched(core->servers);
     co_await worker.lane.call(work);
     lease_.give_back();
   }
 
-  std::shared_ptr<MysqlCore> core_;
+  std::shared_ptr<LaneCore> core_;
   Caller caller_;
   Isolation isolation_;
-  MysqlLease lease_;
+  LaneLease lease_;
 };
 
 }  // namespace
 
-std::unique_ptr<Transaction> make_mysql_transaction(std::shared_ptr<MysqlCore> core, Caller caller,
-                                                    Isolation level) {
-  return std::make_unique<MysqlTransaction>(std::move(core), std::move(caller), level);
+std::unique_ptr<Transaction> make_lane_transaction(std::shared_ptr<LaneCore> core, Caller caller,
+                                                   Isolation level) {
+  return std::make_unique<LaneTransaction>(std::move(core), std::move(caller), level);
 }
 
 }  // namespace drom::sql

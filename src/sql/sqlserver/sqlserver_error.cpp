@@ -1,0 +1,147 @@
+#include "sql/sqlserver/sqlserver_error.hpp"
+
+#include "base/text.hpp"
+
+namespace drom::sql {
+namespace {
+
+struct ErrorRule {
+  std::vector<int> numbers;
+  ErrorKind kind;
+  const char* type;
+  const char* hint = "";
+};
+
+constexpr int kBabelfishError = 33557097;  // any that it has no number for
+
+const ErrorRule* rule_for(int number) {
+  using enum ErrorKind;
+  static const std::vector<ErrorRule> rules = {
+      {{1205}, transient, "40001", "the server has broken a deadlock"},
+      // 51205 is ours; the others are conflicts of snapshots and of tables in memory.
+      {{51205, 3960, 3961, 41301, 41302, 41305, 41325, 41839},
+       transient,
+       "40001",
+       "another transaction has changed the row"},
+      {{1222},
+       transient,
+       "55P03",
+       "another transaction holds the lock; statementTimeout sets how long to wait"},
+      {{601, 3948}, transient, "40001"},
+      {{3906, 976, 978, 983},
+       transient,
+       kReadOnlyDatabase,
+       "this server is read-only: connect to the primary"},
+      {{1101, 1105, 9002, 40544}, transient, "53100", "free space for the database and its log"},
+      {{701, 802, 1204, 8645, 8651, 10929, 10936, 40501, 49918, 49919, 49920},
+       transient,
+       "53000",
+       "the server is at a limit of its resources"},
+      {{10928, 17809}, not_connected, "53300", "raise the limit of the server, or lower poolSize"},
+      // Azure moves a database, or the server starts or ends.
+      {{233, 596, 615, 922, 926, 927, 942, 4221, 6005, 9001, 17142, 18401, 40143, 40197, 40540,
+        40613},
+       not_connected,
+       "08006"},
+      // Azure also reports this for a while after a failover.
+      {{4060},
+       not_connected,
+       "3D000",
+       "check the name of the database, and that the login has a user in it"},
+      {{18452, 18456, 18470, 18486, 18487, 18488, 40532, 40615},
+       denied,
+       "28000",
+       "check the user name, the password and the server's firewall"},
+      {{229, 230, 262, 297, 300, 916, 1088, 2760}, denied, "42501", "check the user's grants"},
+      {{208}, denied, "42S02", "the schema is not the one that the statement is for"},
+      {{207}, denied, "42S22", "the schema is not the one that the statement is for"},
+      {{2812}, rejected, "42883"},
+      {{2601, 2627}, rejected, "23505"},
+      {{515}, rejected, "23502"},
+      {{547}, rejected, "23000"},
+      {{2628, 8152}, rejected, "22001"},
+      {{220, 232, 244, 248, 8115}, rejected, "22003"},
+      {{241, 242, 295, 517},
+       rejected,
+       "22007",
+       "for a text like 2026-11-30T12:00:00+01:00 write :#${convertTo(${body[due]},Date)}"},
+      {{235, 245, 8114, 8169}, rejected, "22018"},
+      {{8134}, rejected, "22012"},
+      {{1946}, rejected, "54000", "the value is too long for an index"},
+      {{257}, rejected, kNeedsBytes, "a varbinary column takes bytes, as from :#${bodyAs(byte[])}"},
+      {{334}, rejected, "42000", "beside a trigger, write OUTPUT ... INTO a table variable"},
+      {{266, 3902, 3903},
+       rejected,
+       "25000",
+       "leave BEGIN, COMMIT and ROLLBACK to the transacted block"},
+      {{3930, 3998},
+       rejected,
+       "25000",
+       "a CATCH block has hidden an error that dooms the transaction; end it with THROW"}};
+  for (const ErrorRule& rule : rules)
+    if (std::ranges::count(rule.numbers, number) > 0) return &rule;
+  return nullptr;
+}
+
+int number_of(const Diagnostic& one) {
+  if (one.number != kBabelfishError) return one.number;
+  const auto has = [&](const char* part) { return one.text.find(part) != kNone; };
+  if (has("does not exist") && has("database \"")) return 4060;
+  if (has("does not exist")) return has("column ") ? 207 : has("relation ") ? 208 : 2812;
+  for (const auto& [part, number] :
+       std::initializer_list<std::pair<const char*, int>>{{"lock timeout", 1222},
+                                                          {"could not serialize", 3960},
+                                                          {"permission denied", 229},
+                                                          {"invalid input", 245},
+                                                          {"to varbinary", 257},
+                                                          {"terminating connection", 596},
+                                                          {"the database system is", 6005},
+                                                          {"read-only transaction", 3906}})
+    if (has(part)) return number;
+  return one.number;
+}
+
+// Without the drivers' "[FreeTDS][SQL Server]", and without values.
+std::string text_of(std::string_view text, int number) {
+  while (text.starts_with('[')) take_field(text, ']');
+  for (const char* const lead : {" The duplicate key value is", " Truncated value:"})
+    text = text.substr(0, text.find(lead));
+  const size_t first = text.find_first_of("'\""), last = text.find_last_of("'\"");
+  if (first == last || (number != 244 && number != 245 && number != 248)) return std::string(text);
+  return std::string(text.substr(0, first + 1)) + "..." + std::string(text.substr(last));
+}
+
+}  // namespace
+
+Error sqlserver_error(const std::vector<Diagnostic>& reported) {
+  const auto is_lost = [](const Diagnostic& one) { return one.state.starts_with("08"); };
+  const auto is_ended = [](const Diagnostic& one) {
+    return is_among(one.state, {"HYT00", "HY008"});
+  };
+  // A missing database is reported together with a refused login.
+  auto cause = std::ranges::find(reported, 4060, number_of);
+  if (cause == reported.end())
+    cause =
+        std::ranges::find_if(reported, [](const auto& one) { return rule_for(number_of(one)); });
+  if (cause == reported.end()) cause = reported.begin();
+  const int number = number_of(*cause);
+  Error out(ErrorKind::rejected, "SQL Server: " + text_of(cause->text, number));
+  // 50000 and above are raised by the application, and 20000 and above can be of FreeTDS.
+  out.type = number >= 50000 && number != kBabelfishError ? "45000" : cause->state;
+  if (cause->number != 0) out.what += " (" + std::to_string(cause->number) + ")";
+  if (const ErrorRule* const rule = rule_for(number)) {
+    out.kind = rule->kind;
+    out.type = rule->type;
+    out.hint = rule->hint;
+  } else if (std::ranges::any_of(reported, is_ended)) {
+    out.kind = ErrorKind::transient;
+    out.type = kInterrupted;
+    out.hint = "raise statementTimeout if the statement may take longer";
+  }
+  if (out.kind != ErrorKind::denied && std::ranges::any_of(reported, is_lost))
+    out.kind = ErrorKind::not_connected;
+  if (out.type == kReadOnlyDatabase || out.type == "53100") out.blame = Blame::nobody;
+  return out;
+}
+
+}  // namespace drom::sql

@@ -1,0 +1,228 @@
+#include "sql/sqlserver/sqlserver_session.hpp"
+
+#include "base/utf8.hpp"
+#include "rt/failpoint.hpp"
+#include "sql/column.hpp"
+#include "sql/driver_error.hpp"
+#include "sql/isolation.hpp"
+#include "sql/route_call.hpp"
+#include "sql/tokens.hpp"
+
+namespace drom::sql {
+namespace {
+
+constexpr size_t kKeptBytesMax = 1024 * 1024;  // of the buffers of a prepared statement
+
+bool has_readable_bytes(const Value& value) { return value.is_bytes() && value.is_readable(); }
+
+}  // namespace
+
+Error SqlServerSession::failure(const std::vector<Diagnostic>& reported) {
+  Error error = sqlserver_error(reported);
+  if (error.kind == ErrorKind::not_connected) server_->doubted = broken_ = true;
+  // After a failover, a new session can reach the new primary.
+  if (error.type == kReadOnlyDatabase) server_->refused_write = broken_ = true;
+  if (error.type == kInterrupted) broken_ = true;
+  return error;
+}
+
+Result<OdbcHandle> SqlServerSession::make_statement() {
+  OdbcHandle out = make_handle(SQL_HANDLE_STMT, connection_.get());
+  if (!out) return failure(errors_of(connection_, SQL_ERROR));
+  // After the timeout of locks, which keeps the session.
+  const auto wait = std::chrono::ceil<std::chrono::seconds>(options_.statement_timeout);
+  SQLSetStmtAttrW(out.get(), SQL_ATTR_QUERY_TIMEOUT,
+                  as_attribute(static_cast<uintptr_t>(wait.count() + 1)), 0);
+  return out;
+}
+
+// An error can follow rows, as after OUTPUT, so all results are read.
+std::vector<Diagnostic> SqlServerSession::read_results(const OdbcHandle& statement, SQLRETURN code,
+                                                       Rows& out) {
+  std::optional<int64_t> own_count;
+  // SQL_NO_DATA from the statement itself means only that it has changed nothing.
+  for (bool first = true;; first = false, code = SQLMoreResults(statement.get())) {
+    std::vector<Diagnostic> errors = errors_of(statement, code);
+    if (!errors.empty() || (code == SQL_NO_DATA && !first)) return errors;
+    SQLSMALLINT columns = 0;
+    if (!SQL_SUCCEEDED(SQLNumResultCols(statement.get(), &columns)) || columns == 0) continue;
+    Rows one;
+    errors = read_result(statement, columns, one);
+    if (!errors.empty()) return errors;
+    if (one.columns[0] == kAffectedColumn && !one.rows.empty()) {
+      own_count = integer(one.rows[0][0]);
+    } else if (one.columns[0] == kRowsColumn && !one.rows.empty()) {
+      out.affected = own_count.value_or(integer(one.rows[0].front()));
+      depth_ = integer(one.rows[0].back());
+      known_ = true;
+    } else if (out.columns.empty()) {
+      out = std::move(one);
+    }
+  }
+}
+
+Result<Rows> SqlServerSession::run(const OdbcHandle& statement, const std::string& sql) {
+  const auto publish = [this](SQLHSTMT handle) {
+    const std::lock_guard lock(running_->mutex);
+    running_->statement = handle;
+  };
+  std::u16string text = to_utf16(sql);
+  Rows out;
+  known_ = false;
+  publish(statement.get());
+  const std::vector<Diagnostic> errors = read_results(
+      statement,
+      sql.empty()
+          ? SQLExecute(statement.get())
+          : SQLExecDirectW(statement.get(), wide(text), static_cast<SQLINTEGER>(text.size())),
+      out);
+  publish(nullptr);
+  if (errors.empty()) {
+    server_->answered = true;
+    return out;
+  }
+  Error error = failure(errors);
+  if (!broken_ && !SQL_SUCCEEDED(SQLFreeStmt(statement.get(), SQL_CLOSE))) broken_ = true;
+  return error;
+}
+
+Result<void> SqlServerSession::run_text(const std::string& sql) {
+  const Result<Rows> done = run(direct_, sql + ";" + std::string(kStateQuery));
+  return done ? Result<void>() : done.error();
+}
+
+Result<void> SqlServerSession::bind(Statement& statement, std::vector<OdbcParameter> parameters) {
+  for (size_t i = 0; i < parameters.size(); ++i) {
+    const auto& [type, bytes] = parameters[i];
+    std::string& buffer = statement.buffers[i];
+    const bool fits = bytes.size() < buffer.size();
+    if (!fits)
+      buffer.resize(bytes.size() > kKeptBytesMax ? bytes.size() + 2 : 2 * bytes.size() + 64);
+    std::ranges::copy(bytes, buffer.begin());
+    statement.sizes[i] = std::ssize(bytes);
+    if (fits) continue;
+    const SQLRETURN code =
+        SQLBindParameter(statement.handle.get(), static_cast<SQLUSMALLINT>(i + 1), SQL_PARAM_INPUT,
+                         type.in_c, type.in_sql, type.size, type.digits, buffer.data(),
+                         std::ssize(buffer), &statement.sizes[i]);
+    if (!SQL_SUCCEEDED(code)) return failure(errors_of(statement.handle, code));
+  }
+  return {};
+}
+
+Result<Rows> SqlServerSession::run_prepared(const std::string& sql,
+                                            std::vector<OdbcParameter> parameters) {
+  std::string key = sql;
+  for (const auto& [type, bytes] : parameters)
+    key += {static_cast<char>(type.in_sql), static_cast<char>(type.size),
+            static_cast<char>(type.digits)};
+  Statement* statement = statements_.find(key);
+  if (!statement) {
+    Result<OdbcHandle> handle = make_statement();
+    if (!handle) return handle.error();
+    std::u16string text = to_utf16(sql);
+    const SQLRETURN code =
+        SQLPrepareW(handle->get(), wide(text), static_cast<SQLINTEGER>(text.size()));
+    if (!SQL_SUCCEEDED(code)) return failure(errors_of(*handle, code));
+    statement =
+        &statements_.insert(key, {std::move(*handle), std::vector<std::string>(parameters.size()),
+                                  std::vector<SQLLEN>(parameters.size())});
+  }
+  const Result<void> bound = bind(*statement, std::move(parameters));
+  Result<Rows> rows = bound ? run(statement->handle, "") : bound.error();
+  size_t kept = 0;
+  for (const std::string& buffer : statement->buffers) kept += buffer.size();
+  if (broken_) return rows;
+  if (!rows || kept > kKeptBytesMax) statements_.erase(key);
+  statements_.trim();
+  return rows;
+}
+
+Result<Rows> SqlServerSession::execute_as(const Command& command, TextsAs texts) {
+  if (find_invalid_utf8(command.sql) != std::string::npos)
+    return refused("the statement is not UTF-8", "", "22021");
+  const Result<SqlServerText> text = translate_for_sqlserver(command);
+  if (!text) return text.error();
+  std::vector<OdbcParameter> parameters;
+  for (const size_t i : text->parameters) {
+    Result<OdbcParameter> one = to_parameter(command.params[i], texts);
+    if (!one) return one.error();
+    parameters.push_back(std::move(*one));
+  }
+  changed_ = changed_ || (text->sets_options && command.server_zone);
+  moved_ = moved_ || text->changes_database;
+  Result<Rows> rows =
+      parameters.empty() ? run(direct_, text->sql) : run_prepared(text->sql, std::move(parameters));
+  if (!rows || known_) return rows;
+  const Result<Rows> state = run(direct_, std::string(kStateQuery));
+  return state ? rows : state;
+}
+
+Result<Rows> SqlServerSession::execute(const Command& command) {
+  const bool narrow = command.server_zone && !options_.unicode;
+  Result<Rows> rows = execute_as(command, narrow ? TextsAs::narrowest : TextsAs::unicode);
+  // A body that can be read is sent as a text, and only the server knows the column's type.
+  if (!rows && rows.error().type == kNeedsBytes && sql_statements(command.sql).size() == 1 &&
+      std::ranges::count_if(command.params, has_readable_bytes) == 1 &&
+      run(direct_, std::string(kStateQuery)) && in_transaction() == begun_)
+    rows = execute_as(command, TextsAs::received);
+  const bool reads = only_reads(command.sql);
+  // The statement can have committed before the server saw the request to end it.
+  if (!rows && rows.error().type == kInterrupted && !begun_ && !reads) {
+    rows.error().kind = ErrorKind::timeout;
+    rows.error().what += "; whether the work was committed is unknown";
+  }
+  if (!rows) return rows;
+  // A COMMIT would only count down.
+  if (depth_ > 1)
+    return refused("a statement has opened a transaction inside another",
+                   "leave BEGIN, COMMIT and ROLLBACK to the transacted block", "25001");
+  if (reads) rows->affected = 0;
+  return rows;
+}
+
+Result<void> SqlServerSession::begin(Isolation level) {
+  begun_ = true;
+  if (level == Isolation::server_default) return run_text("BEGIN TRANSACTION");
+  changed_ = true;
+  return run_text("SET TRANSACTION" + isolation_clause(level) + "; BEGIN TRANSACTION");
+}
+
+Result<void> SqlServerSession::commit() {
+  if (failpoint("commit.before")) return failpoint_error("commit.before");
+  Result<void> done = run_text("COMMIT TRANSACTION");
+  if (!done && done.error().type == kInterrupted) done.error().kind = ErrorKind::not_connected;
+  for (const char* const point : {"commit.sent", "commit.done"})
+    if (done && failpoint(point))
+      done = Error(ErrorKind::not_connected, failpoint_error(point).what);
+  return done;
+}
+
+// Also restores the options, because the session goes back to the pool.
+void SqlServerSession::roll_back() {
+  begun_ = false;
+  broken_ = broken_ || moved_;
+  if (!broken_ && (!known_ || depth_ > 0) && !run_text("IF @@TRANCOUNT > 0 ROLLBACK TRANSACTION"))
+    broken_ = true;
+  if (!broken_ && changed_ && !set_up()) broken_ = true;
+}
+
+Result<void> SqlServerSession::run_script(const std::string& first, const std::string& text) {
+  if (Result<void> begun = begin(Isolation::server_default); !begun) return begun;
+  for (const std::string& batch : split_batches(first + text))
+    if (const Result<Rows> done = execute({batch, {}, true}); !done) return done.error();
+  return in_transaction() ? commit() : Result<void>();
+}
+
+Result<void> SqlServerSession::initialize(const std::string& text) {
+  return run_script("EXEC sp_getapplock 'drom_init', 'Exclusive', 'Transaction'\nGO\n", text);
+}
+
+Result<bool> SqlServerSession::server_is_read_only() {
+  const Result<Rows> told =
+      execute({"SELECT CAST(databasepropertyex(db_name(), 'Updateability') AS nvarchar(20))", {}});
+  if (!told) return told.error();
+  return told->rows.at(0).at(0) == Value("READ_ONLY");
+}
+
+}  // namespace drom::sql
