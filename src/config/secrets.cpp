@@ -34,15 +34,33 @@ size_t query_value_end(std::string_view text, size_t at) {
   return std::min(text.find_first_of("& \t\n\"'", at), text.size());
 }
 
+// The end of a value in a connection string of ADO.NET, JDBC or libpq; npos if it is none. Between
+// quotes or braces, the closing sign is doubled.
+size_t setting_end(std::string_view text, size_t name, size_t at) {
+  const std::string_view value = text.substr(at);
+  if (value.substr(0, 1).find_first_of("'\"{") == 0 && !is_placeholder(value)) {
+    const std::string ends{value[0] == '{' ? '}' : value[0], '\n'};
+    size_t end = value.find_first_of(ends, 1);
+    while (end < value.size() - 1 && value[end] == ends[0] && value[end + 1] == ends[0])
+      end = value.find_first_of(ends, end + 2);
+    if (end != value.npos && value[end] == ends[0]) return at + end + 1;
+    if (value[0] == '{') return at + std::min(end, value.size());
+  }
+  const std::string_view before = text.substr(0, name);
+  if (!before.ends_with(';') && !before.ends_with("; ")) return text.npos;
+  return std::min(text.find_first_of(";\"\n", at), text.size());
+}
+
 // The value after `name=` or `name: `; both ends equal when there is none.
-std::pair<size_t, size_t> value_range(std::string_view text, size_t after_name) {
+std::pair<size_t, size_t> value_range(std::string_view text, size_t name, size_t after_name) {
   size_t at = after_name;
   if (at < text.size() && (text[at] == '"' || text[at] == '\'')) ++at;  // a quoted name
   at = skip_blanks(text, at);
   if (at >= text.size()) return {0, 0};
   if (text[at] == '=') {
     const size_t begin = skip_blanks(text, at + 1);
-    return {begin, query_value_end(text, begin)};
+    const size_t end = setting_end(text, name, begin);
+    return {begin, end != text.npos ? end : query_value_end(text, begin)};
   }
   // In YAML and JSON a comma may belong to the secret, so mask the rest of the line.
   if (text[at] != ':' || (at + 1 < text.size() && text[at + 1] == '/')) return {0, 0};
@@ -70,7 +88,7 @@ enum class Text : uint8_t { data, tokenize, hint };
 
 // The range of the secret that follows the name text[at, end); empty if there is none.
 std::pair<size_t, size_t> secret_after(std::string_view text, size_t at, size_t end, Text kind) {
-  auto [from, to] = value_range(text, end);
+  auto [from, to] = value_range(text, at, end);
   const std::string_view value = text.substr(from, to - from);
   const size_t quote = value.starts_with('"') || value.starts_with('\'') ? 1 : 0;
   if (value.empty() || is_placeholder(value.substr(quote))) return {};

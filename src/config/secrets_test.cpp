@@ -22,6 +22,9 @@ TEST(Secrets, AreMaskedInUris) {
             "rabbitmq://svc:******@host:5672/"
             "q?x=1&api-key=********&authorization=*****************&note=a}b");
   EXPECT_EQ(mask_secrets("sql:x?password=RAW(a&b)c)&y=1"), "sql:x?password=**********&y=1");
+  for (const std::string value : {"'a;b''c'", "\"a b\"", "{a;}}b}", "two words", "a&b'c"})
+    EXPECT_EQ(mask_secrets("Server=h; Pwd=" + value + ";UID=app"),
+              "Server=h; Pwd=" + std::string(value.size(), '*') + ";UID=app");
   EXPECT_EQ(mask_secrets("http://host:80/a@b"), "http://host:80/a@b");
   EXPECT_EQ(mask_secrets("x:y?servers=tcp://t0ken@h,tcp://a:b@i"),
             "x:y?servers=tcp://*****@h,tcp://a:*@i");

@@ -91,7 +91,7 @@ async<Result<sql::Rows>> list(sql::Database& database, Selection selection) {
 
 async<Result<List>> messages(sql::Database& database, Selection selection) {
   const std::string text =
-      selection.timers ? "SELECT message FROM drom_timer WHERE id = $1"
+      selection.timers ? "SELECT message FROM drom_timer WHERE id = $1 ORDER BY id"
                        : "SELECT message FROM drom_group_member WHERE group_id = $1 ORDER BY seq";
   const std::string limit = sql::Syntax::of(database.dialect()).limit("$2");
   List params{selection.id, selection.limit};

@@ -37,7 +37,8 @@ class Steps {
   std::string endless() const {
     if (source_->dialect() == Dialect::postgres) return "SELECT 1 FROM pg_sleep(900)";
     if (source_->dialect() == Dialect::sqlserver)
-      return "DECLARE @i int = 0; WHILE @i < 100000000 SET @i += 1";
+      return "IF @@VERSION LIKE 'Babelfish%' EXEC('SELECT 1 FROM pg_sleep(30)') "
+             "ELSE EXEC('WAITFOR DELAY ''00:15''')";
     if (!sqlite()) return "SELECT SLEEP(900)";
     return "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000000000) "
            "SELECT max(i) FROM n";

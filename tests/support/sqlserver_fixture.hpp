@@ -25,7 +25,8 @@ inline bool has_sqlserver() {
 class ScratchSqlServer {
  public:
   ScratchSqlServer() {
-    administer("CREATE DATABASE " + name_);
+    // Babelfish creates one at a time.
+    for (int i = 0; i < 20 && !ask("CREATE DATABASE " + name_).empty();) ++i;
     administer(sql::kSqlserverCatalog.after_create(name_));
   }
   ~ScratchSqlServer() {

@@ -54,7 +54,6 @@ std::vector<work::Action> actions_of(const Syntax& syntax, const WorkTable& tabl
 
 // With a total order, the first row that has failed or is parked; else as blocker_sql().
 std::string first_blocker_sql(const Syntax& syntax, const TableShape& shape) {
-  if (shape.ordering == Ordering::none) return "NULL";
   if (shape.ordering == Ordering::key)
     return blocker_sql(syntax, shape, "w.next_attempt_at IS NOT NULL");
   if (shape.foreign())
@@ -127,12 +126,14 @@ std::string OutboxWork::phase_sql() {
 }
 
 std::string OutboxWork::select_list(bool in_log, bool with_payload) const {
+  const std::string blocker =
+      in_log || shape_.ordering == Ordering::none
+          ? "NULL"
+          : "CASE WHEN v.state = 'due' THEN " + first_blocker_sql(syntax_, shape_) + " END";
   return "SELECT v.id, v.event_id, " + key_sql(syntax_, "v") +
          ", v.type, v.state, v.attempts, v.created_at, v.available_at, "
          "v.next_attempt_at, v.sent_at, v.last_error, v.headers, v.trace, v.expired, " +
-         columns_.entry + " AS entry, " + phase_sql() +
-         " AS phase, CASE WHEN v.state = 'due' THEN " +
-         (in_log ? "NULL" : first_blocker_sql(syntax_, shape_)) + " END AS blocker" +
+         columns_.entry + " AS entry, " + phase_sql() + " AS phase, " + blocker + " AS blocker" +
          (with_payload ? ", v.payload, v.payload_bytes" : "");
 }
 

@@ -74,7 +74,7 @@ std::string key_sql(const Syntax& syntax, std::string_view alias) {
 }
 
 std::string text_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
-  if (!column) return "NULL";
+  if (!column) return OutboxSql::of(syntax).no_text();
   const std::string name = column_sql(syntax, column, alias);
   if (column.kind == ColumnKind::guid) return syntax.as_text("lower(" + syntax.as_text(name) + ")");
   return column.kind == ColumnKind::bytes ? OutboxSql::of(syntax).bytes_text(name)

@@ -84,7 +84,7 @@ FROM {table} AS t LEFT JOIN drom_trouble AS x ON x.resource = '{resource}' AND x
        {"sent", instant(syntax, shape.sent)},
        {"bucket", bucket_sql(syntax, shape, "t")},
        {"headers", text_sql(syntax, shape.headers, "t")},
-       {"payload", bytes ? "NULL" : text_sql(syntax, shape.payload, "t")},
+       {"payload", text_sql(syntax, bytes ? Column() : shape.payload, "t")},
        {"payload_bytes", bytes ? column_sql(syntax, shape.payload, "t") : "NULL"},
        {"table", shape.sql_table},
        {"resource", shape.trouble_name()},

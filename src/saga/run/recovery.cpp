@@ -20,7 +20,7 @@ constexpr size_t kClosedSitesMax = 200;  // in one statement
 constexpr const char* kDue =
     R"(SELECT id, version, runner, deadline_at - {now}, name, step, status, signals
 FROM drom_saga AS s WHERE service = $1{text} AND wake_at <= {now} AND (runner = $2{text} OR
-  CASE WHEN runner IS NULL THEN {mine} OR wake_at < {now} - $4{bigint} ELSE NOT {alive} END)
+  (runner IS NULL AND ({mine} OR wake_at < {now} - $4{bigint})) OR (runner IS NOT NULL AND NOT {alive}))
 AND (deadline_at <= {now} OR NOT ({closed})) AND {owned}{not_left} ORDER BY wake_at {LIMIT $6{bigint}})";
 constexpr const char* kNext =
     "SELECT wake_at - {now} FROM drom_saga WHERE service = $1{text} AND wake_at > {now} "

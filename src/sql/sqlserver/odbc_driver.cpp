@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <mutex>
 #include <sstream>
@@ -46,7 +47,10 @@ Result<std::string> add_freetds_section(const std::string& settings) {
   const std::lock_guard lock(mutex);
   if (const auto known = names.find(settings); known != names.end()) return known->second;
   std::ostringstream text;
-  const std::string path = "/proc/self/fd/" + std::to_string(file);
+  // Children inherit the variable, but not the descriptor.
+  std::error_code ignored;
+  const std::string path =
+      std::filesystem::canonical("/proc/self", ignored).string() + "/fd/" + std::to_string(file);
   if (names.empty()) {
     std::ifstream own(environment_variable("FREETDSCONF").value_or(""));
     for (std::string line; std::getline(own, line);) text << line << '\n';

@@ -33,7 +33,9 @@ Error cannot_connect(const std::vector<Diagnostic>& reported, const SqlServerOpt
                  "install Debian's package tdsodbc, or Microsoft's msodbcsql18");
   if (error.kind != ErrorKind::denied) error.kind = ErrorKind::not_connected;
   // FreeTDS does not say why a handshake has failed.
-  if (error.hint.empty() && (has("SSL") || has("Server connection failed")) &&
+  if (error.hint.empty() &&
+      (has("SSL") || has("Server connection failed") ||
+       (reported.size() == 1 && has("Unable to connect to data source"))) &&
       options.tls >= SqlServerOptions::Tls::verify_full)
     error.hint =
         "check the server's certificate and that it has the host's name; sslrootcert names the "
@@ -85,8 +87,9 @@ Result<void> SqlServerSession::connect(const OdbcDriver& driver,
     return error;
   }
   SQLULEN socket = 0;
-  if (driver.is_freetds() && SQL_SUCCEEDED(SQLGetInfo(connection_.get(), kFreetdsSocket, &socket,
-                                                      sizeof socket, nullptr))) {
+  freetds_ = driver.is_freetds();
+  if (freetds_ && SQL_SUCCEEDED(SQLGetInfo(connection_.get(), kFreetdsSocket, &socket,
+                                           sizeof socket, nullptr))) {
     // A child process must not keep a transaction open.
     ::fcntl(static_cast<int>(socket), F_SETFD, FD_CLOEXEC);
     running_->tie.emplace(server_, static_cast<int>(socket));
@@ -101,7 +104,7 @@ Result<void> SqlServerSession::connect(const OdbcDriver& driver,
 Result<void> SqlServerSession::set_up() {
   changed_ = false;
   return run_text(
-      "SET NOCOUNT ON; SET XACT_ABORT ON; SET IMPLICIT_TRANSACTIONS OFF; SET ROWCOUNT 0; "
+      "SET NOCOUNT OFF; SET XACT_ABORT ON; SET IMPLICIT_TRANSACTIONS OFF; SET ROWCOUNT 0; "
       "SET QUOTED_IDENTIFIER ON; SET ANSI_NULLS ON; SET ANSI_NULL_DFLT_ON ON; SET ANSI_PADDING ON; "
       "SET ANSI_WARNINGS ON; SET ARITHABORT ON; SET CONCAT_NULL_YIELDS_NULL ON; "
       "SET NUMERIC_ROUNDABORT OFF; SET TEXTSIZE 2147483647; "

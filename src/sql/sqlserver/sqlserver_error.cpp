@@ -44,7 +44,7 @@ const ErrorRule* rule_for(int number) {
        not_connected,
        "08006"},
       // Azure also reports this for a while after a failover.
-      {{4060},
+      {{911, 4060},
        not_connected,
        "3D000",
        "check the name of the database, and that the login has a user in it"},
@@ -114,7 +114,10 @@ std::string text_of(std::string_view text, int number) {
 }  // namespace
 
 Error sqlserver_error(const std::vector<Diagnostic>& reported) {
-  const auto is_lost = [](const Diagnostic& one) { return one.state.starts_with("08"); };
+  // FreeTDS has no words for a reply that ends early.
+  const auto is_lost = [](const Diagnostic& one) {
+    return one.state.starts_with("08") || (one.number == 0 && one.text.ends_with("Unknown error"));
+  };
   const auto is_ended = [](const Diagnostic& one) {
     return is_among(one.state, {"HYT00", "HY008"});
   };

@@ -176,6 +176,11 @@ TEST(SqlServerErrors, TheCauseWinsOverWhatFollowsIt) {
             ErrorKind::not_connected);
 }
 
+TEST(SqlServerErrors, AReplyThatEndsEarlyIsALostConnection) {
+  EXPECT_EQ(sqlserver_error({{"HY000", 0, "[FreeTDS][SQL Server]Unknown error"}}).kind,
+            ErrorKind::not_connected);
+}
+
 TEST(SqlServerErrors, HaveNoValueOfARow) {
   for (const Diagnostic& one : std::vector<Diagnostic>{
            {"23000", 2601,

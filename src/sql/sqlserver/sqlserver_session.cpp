@@ -147,12 +147,14 @@ Result<Rows> SqlServerSession::execute_as(const Command& command, TextsAs texts)
   for (const size_t i : text->parameters) {
     Result<OdbcParameter> one = to_parameter(command.params[i], texts);
     if (!one) return one.error();
+    if (freetds_) one->type = for_freetds(one->type);
     parameters.push_back(std::move(*one));
   }
   changed_ = changed_ || (text->sets_options && command.server_zone);
   moved_ = moved_ || text->changes_database;
-  Result<Rows> rows =
-      parameters.empty() ? run(direct_, text->sql) : run_prepared(text->sql, std::move(parameters));
+  Result<Rows> rows = parameters.empty() && !text->hides_counts
+                          ? run(direct_, text->sql)
+                          : run_prepared(text->sql, std::move(parameters));
   if (!rows || known_) return rows;
   const Result<Rows> state = run(direct_, std::string(kStateQuery));
   return state ? rows : state;
@@ -178,6 +180,11 @@ Result<Rows> SqlServerSession::execute(const Command& command) {
     return refused("a statement has opened a transaction inside another",
                    "leave BEGIN, COMMIT and ROLLBACK to the transacted block", "25001");
   if (reads) rows->affected = 0;
+  // Babelfish counts no rows that OUTPUT returns.
+  if (rows->affected == 0 && !rows->rows.empty() &&
+      is_one_of(leading_word(command.sql), "insert update delete") &&
+      sql_statements(command.sql).size() == 1)
+    rows->affected = std::ssize(rows->rows);
   return rows;
 }
 

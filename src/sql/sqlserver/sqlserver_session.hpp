@@ -63,6 +63,7 @@ class SqlServerSession final : public BlockingSession {
   OdbcHandle environment_, connection_, direct_;
   StatementCache<Statement> statements_;
   std::shared_ptr<Running> running_ = std::make_shared<Running>();
+  bool freetds_ = false;
   int64_t depth_ = 0;     // of transactions
   bool known_ = true;     // the last batch has told that depth
   bool begun_ = false;    // by begin()

@@ -125,6 +125,13 @@ TEST_F(SqlServerTest, AStatementCannotTakeOverTheTransaction) {
   EXPECT_EQ(number("SELECT count(*) FROM v"), 0);
 }
 
+TEST_F(SqlServerTest, AnEmptyResultKeepsItsColumns) {
+  for (const std::string before : {"", "SET NOCOUNT ON; "})
+    EXPECT_EQ(route(before + "SELECT 1 AS n WHERE 1 = 0").value().columns,
+              std::vector<std::string>{"n"})
+        << before;
+}
+
 TEST_F(SqlServerTest, TheSettingsOfAStatementEndWithIt) {
   const List name = row("SELECT db_name()");
   row("SET ROWCOUNT 1");

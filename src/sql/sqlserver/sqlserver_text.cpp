@@ -58,6 +58,7 @@ Result<SqlServerText> translate_for_sqlserver(const Command& command) {
       if (!is_word_part(token[0]) && token[0] != '[' && token[0] != '"') continue;
       if (iequals(before, "set"))
         out.sets_options |= !trim(rest, " \t\r\n").starts_with('=') && token[0] != '@';
+      out.hides_counts |= iequals(token, "nocount");
       out.changes_database |= iequals(before, "use") && !is_one_of(token, "hint plan");
       before = token;
       continue;
@@ -85,7 +86,9 @@ Result<SqlServerText> translate_for_sqlserver(const Command& command) {
         "with OPENJSON",
         "54000");
   // The definition of a procedure, a trigger or a view reaches to the end of its batch.
-  if (!is_one_of(leading_word(command.sql), "create alter drop"))
+  if (is_one_of(leading_word(command.sql), "create alter drop"))
+    out.hides_counts = false;
+  else
     out.sql.append("\n;").append(kStateQuery);
   return out;
 }

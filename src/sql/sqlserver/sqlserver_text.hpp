@@ -17,6 +17,7 @@ struct SqlServerText {
   std::string sql;
   std::vector<size_t> parameters;  // of each `?`: which of the given values, from 0
   bool sets_options = false;       // of the session
+  bool hides_counts = false;       // by SET NOCOUNT
   bool changes_database = false;
 };
 

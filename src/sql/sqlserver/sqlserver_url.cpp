@@ -7,9 +7,8 @@ namespace drom::sql {
 namespace {
 
 Error no_sqlserver_url(const std::string& what) {
-  return Error(
-      ErrorKind::config, "the url is no SQL Server url: " + what,
-      "write sqlserver://user@host:1433/database, or a connection string of ADO.NET or JDBC");
+  return Error(ErrorKind::config, "the url is no SQL Server url: " + what,
+               "write sqlserver://host:1433/database, or a connection string of ADO.NET or JDBC");
 }
 
 // "Active Directory Default" and "activeDirectoryDefault" are the same.

@@ -169,6 +169,15 @@ class ColumnReader {
 
 }  // namespace
 
+OdbcParameter::Type for_freetds(OdbcParameter::Type type) {
+  if (type.size > 0) return type;
+  type.size = INT32_MAX / 2;
+  type.in_sql = type.in_c == SQL_C_WCHAR  ? SQL_WLONGVARCHAR
+                : type.in_c == SQL_C_CHAR ? SQL_LONGVARCHAR
+                                          : SQL_LONGVARBINARY;
+  return type;
+}
+
 Result<OdbcParameter> to_parameter(const Value& value, TextsAs texts) {
   if (const bool* const flag = value.as_bool())
     return fixed_parameter({SQL_C_BIT, SQL_BIT, 1}, *flag);

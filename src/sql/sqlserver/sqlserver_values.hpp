@@ -10,12 +10,15 @@ namespace drom::sql {
 struct OdbcParameter {
   struct Type {
     SQLSMALLINT in_c = SQL_C_CHAR, in_sql = SQL_VARCHAR;
-    SQLULEN size = 0;
+    SQLULEN size = 0;  // 0: (max)
     SQLSMALLINT digits = 0;
   };
   Type type;
   std::string bytes;
 };
+
+// FreeTDS has other names for the types with (max), and cuts values without them.
+OdbcParameter::Type for_freetds(OdbcParameter::Type type);
 
 enum class TextsAs : uint8_t {
   unicode,

@@ -60,6 +60,7 @@ struct OutboxSql {
   Piece<2> sort_key;      // joins two texts with a space, to be compared byte by byte
 
   Piece<0> no_time;       // NULL as a time
+  Piece<0> no_text;       // and as a text
   Piece<1> from_utc;      // the moment of a local time
   Piece<1> copied_time;   // as the archive takes it
   Piece<1> time_literal;  // of a local time

@@ -59,12 +59,17 @@ WHERE i.object_id = object_id($1) AND k.key_ordinal > 0 GROUP BY i.name)",
           {std::move(table)}};
 }
 
-// Compiles the statement with nulls. A plan would need the grant SHOWPLAN.
+// Compiles the statement with nulls, which a count of rows cannot be. A plan would need the grant
+// SHOWPLAN.
 Command ms_explain(Command statement) {
   for (size_t i = statement.params.size(); i > 0; --i) {
     const std::string mark = "$" + std::to_string(i);
-    for (size_t at = statement.sql.find(mark); at != kNone; at = statement.sql.find(mark, at))
-      statement.sql.replace(at, mark.size(), "NULL");
+    for (size_t at = statement.sql.find(mark); at != kNone; at = statement.sql.find(mark, at)) {
+      const std::string before = ascii_lower(trim(statement.sql.substr(0, at), "( \t\r\n"));
+      const bool counts = is_among(before.substr(before.find_last_of(") \t\r\n") + 1),
+                                   {"top", "offset", "next", "first"});
+      statement.sql.replace(at, mark.size(), counts ? "1" : "NULL");
+    }
   }
   return {"EXEC sp_describe_first_result_set $1", {std::move(statement.sql)}};
 }
@@ -105,10 +110,9 @@ constexpr CatalogSql kSqlserverCatalog = {
     .after_create =
         "IF EXISTS (SELECT 1 FROM sys.databases WHERE name = '{0}' AND is_read_committed_snapshot_on = 0) "
         "EXEC ('ALTER DATABASE {0} SET READ_COMMITTED_SNAPSHOT ON')",
-    // Azure needs no SINGLE_USER, and has none.
+    // Azure SQL Database and Babelfish have no SINGLE_USER.
     .before_drop =
-        "BEGIN TRY EXEC ('ALTER DATABASE {0} SET SINGLE_USER WITH ROLLBACK IMMEDIATE'); END TRY BEGIN CATCH "
-        "END CATCH",
+        "IF @@VERSION LIKE 'Microsoft SQL Server%' EXEC ('ALTER DATABASE {0} SET SINGLE_USER WITH ROLLBACK IMMEDIATE')",
     .drop_database = "DROP DATABASE {0}",
 };
 

@@ -276,6 +276,7 @@ constexpr OutboxSql kMysqlOutbox = {
     .time_order = "{0}",
     .sort_key = "concat({0}, ' ', {1})",
     .no_time = "NULL",
+    .no_text = "NULL",
     .from_utc = "{0}",
     // A strict session cannot copy the zero dates that other programs store.
     .copied_time = "nullif({0}, 0)",

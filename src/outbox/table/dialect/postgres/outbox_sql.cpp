@@ -174,6 +174,7 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .time_order = "{0}",
     .sort_key = "({0} || ' ' || {1}) COLLATE \"C\"",
     .no_time = "NULL::timestamptz",
+    .no_text = "NULL",
     .from_utc = "({0} AT TIME ZONE 'UTC')",
     .copied_time = "{0}",
     .time_literal = "TIMESTAMP '{0}'",

@@ -108,6 +108,7 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .time_order = "coalesce(drom_time({0}), {0})",
     .sort_key = "({0} || ' ' || {1})",
     .no_time = "NULL",
+    .no_text = "NULL",
     .from_utc = "{0}",
     .copied_time = "{0}",
     .time_literal = "'{0}'",

@@ -230,6 +230,7 @@ END;
     .time_order = "{0}",
     .sort_key = "concat({0}, ' ', {1})",
     .no_time = "CAST(NULL AS datetime2)",
+    .no_text = "CAST(NULL AS nvarchar(9))",
     .from_utc = "{0}",
     .copied_time = "{0}",
     .time_literal = "'{0}'",
