@@ -74,6 +74,9 @@ Result<void> SqlServerSession::connect(const OdbcDriver& driver,
   const auto wait = std::chrono::ceil<std::chrono::seconds>(options_.connect_timeout);
   SQLSetConnectAttrW(connection_.get(), SQL_ATTR_LOGIN_TIMEOUT,
                      as_attribute(static_cast<uintptr_t>(wait.count())), 0);
+  // Else Microsoft's driver waits for ever for a silent server to confirm a cancel.
+  if (!driver.is_freetds())
+    SQLSetConnectAttrW(connection_.get(), SQL_ATTR_CONNECTION_TIMEOUT, query_timeout(), 0);
   if (is_access_token(login.secret)) {
     token_ = token_attribute(login.secret);
     SQLSetConnectAttrW(connection_.get(), kAccessTokenAttribute, token_.data(), SQL_IS_POINTER);

@@ -26,13 +26,16 @@ Error SqlServerSession::failure(const std::vector<Diagnostic>& reported) {
   return error;
 }
 
+// After the timeout of locks, which keeps the session.
+SQLPOINTER SqlServerSession::query_timeout() const {
+  const auto wait = std::chrono::ceil<std::chrono::seconds>(options_.statement_timeout);
+  return as_attribute(static_cast<uintptr_t>(wait.count() + 1));
+}
+
 Result<OdbcHandle> SqlServerSession::make_statement() {
   OdbcHandle out = make_handle(SQL_HANDLE_STMT, connection_.get());
   if (!out) return failure(errors_of(connection_, SQL_ERROR));
-  // After the timeout of locks, which keeps the session.
-  const auto wait = std::chrono::ceil<std::chrono::seconds>(options_.statement_timeout);
-  SQLSetStmtAttrW(out.get(), SQL_ATTR_QUERY_TIMEOUT,
-                  as_attribute(static_cast<uintptr_t>(wait.count() + 1)), 0);
+  SQLSetStmtAttrW(out.get(), SQL_ATTR_QUERY_TIMEOUT, query_timeout(), 0);
   return out;
 }
 

@@ -49,6 +49,7 @@ class SqlServerSession final : public BlockingSession {
   Result<void> run_text(const std::string& sql);
   Result<void> run_script(const std::string& first, const std::string& text);
   Result<Rows> execute_as(const Command& command, TextsAs texts);
+  SQLPOINTER query_timeout() const;
   Result<OdbcHandle> make_statement();
   Result<Rows> run_prepared(const std::string& sql, std::vector<OdbcParameter> parameters);
   Result<void> bind(Statement& statement, std::vector<OdbcParameter> parameters);
