@@ -8,12 +8,15 @@ import subprocess
 import time
 import uuid
 
+import sqlserver
 from service import PATIENCE_S, data_folder, free_port
 
-SERVERS = {"sqlite": None, "postgres": "DROM_TEST_POSTGRES", "mysql": "DROM_TEST_MARIADB"}
+SERVERS = {"sqlite": None, "postgres": "DROM_TEST_POSTGRES", "mysql": "DROM_TEST_MARIADB", "sqlserver": "DROM_TEST_SQLSERVER"}
 
 
 def available(kind):
+    if kind == "sqlserver":
+        return sqlserver.available()
     there = SERVERS[kind] is None or SERVERS[kind] in os.environ
     assert there or "DROM_CI" not in os.environ, f"{SERVERS[kind]} is not set"
     return there
@@ -26,7 +29,10 @@ class Cluster(contextlib.ExitStack):
         self.folder = pathlib.Path(self.enter_context(data_folder()))
         self.url = str(self.folder / "db")
         name = "drom_groups_" + uuid.uuid4().hex
-        if kind != "sqlite":
+        if kind == "sqlserver":
+            self.scratch = self.enter_context(sqlserver.Scratch())
+            self.url = self.scratch.url
+        elif kind != "sqlite":
             server = os.environ[SERVERS[kind]]
             if kind == "postgres":
                 self.url = f"{server} dbname={name} sslmode=disable"
@@ -44,6 +50,8 @@ class Cluster(contextlib.ExitStack):
 
     def sql(self, statement):
         """Rows of texts."""
+        if self.kind == "sqlserver":
+            return self.scratch.rows(statement)
         if self.kind == "sqlite":
             with contextlib.closing(sqlite3.connect(self.url, timeout=PATIENCE_S, isolation_level=None)) as db:
                 return [[str(value) for value in row] for row in db.execute(statement)]

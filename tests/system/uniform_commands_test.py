@@ -6,6 +6,7 @@ import sys
 import unittest
 from unittest import mock
 
+import sqlserver
 from durable_nodes import Cluster, Node, available
 from service import PATIENCE_S, free_port
 
@@ -143,8 +144,9 @@ class Sqlite(unittest.TestCase):
         table = ["--name", "orders", *self.url]
         self.assertEqual(len(self.rows("outbox", "list", "--key", "", "--state", "", *table)), 2)
         self.assertEqual(len(self.rows("saga", "list", "--name", "", "--step", "", *self.url)), 2)
-        self.cluster.sql("INSERT INTO outbox_orders (id, payload, available_at) VALUES (77, 'x', '2037-01-01 00:00:00')")
-        self.assertEqual(self.drom("outbox", "retry", "77", *table), "1 row will be tried again\n")
+        self.cluster.sql("INSERT INTO outbox_orders (payload, available_at) VALUES ('x', '2037-01-01 00:00:00')")
+        [[row]] = self.cluster.sql("SELECT max(id) FROM outbox_orders")
+        self.assertEqual(self.drom("outbox", "retry", row, *table), "1 row will be tried again\n")
 
     def test_only_search_takes_a_part_of_a_key(self):
         for _, store, _, _ in KINDS:
@@ -164,6 +166,11 @@ class Postgres(Sqlite):
 
 class Mariadb(Sqlite):
     kind = "mysql"
+
+
+@sqlserver.cases
+class SqlServer(Sqlite):
+    kind = "sqlserver"
 
 
 if __name__ == "__main__":

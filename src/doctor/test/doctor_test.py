@@ -1,4 +1,4 @@
-"""`drom doctor` on files, ports, certificates, SQLite, PostgreSQL and MariaDB. Argument: the program `drom`."""
+"""`drom doctor` on files, ports, certificates, SQLite, PostgreSQL, MariaDB and SQL Server. Argument: the program `drom`."""
 import os
 import re
 import socket
@@ -12,6 +12,7 @@ import uuid
 from contextlib import closing
 from pathlib import Path
 
+import sqlserver
 from doctor import doctor, reading, sending
 from service import PATIENCE_S, Service, data_folder, dropping, free_port
 
@@ -153,6 +154,8 @@ class Sqlite(Case):
 
 class Server:
     """What holds on each database server. `admin` runs SQL as the owner."""
+    grant_create, create_soon = "GRANT CREATE ON .* TO '?", "CREATE TABLE IF NOT EXISTS soon (a int)"
+    hidden_delete, first_rows = "ANALYZE DELETE FROM orders", "LIMIT :#n"
 
     def setUp(self):
         super().setUp()
@@ -208,13 +211,13 @@ class Server:
         routes = [self.source(), reading("outbox:orders"), reading("outbox:other?createTable=false")]
         report = self.examine(routes).expect("the start creates outbox_orders.*may not create tables", "table outbox_other does not exist",
                                              "outbox:other: the start creates drom_lease")
-        self.assertRegex(report.text, "GRANT CREATE ON .* TO '?" + self.name)
+        self.assertRegex(report.text, self.grant_create + self.name)
 
     def test_statements_are_planned_and_not_run(self):
         self.admin("INSERT INTO orders (item) VALUES ('tea')")
         statements = ("DELETE FROM orders", "SELECT itme FROM orders", "SELECT * FROM nowhere", "INSERT INTO soon VALUES (:#a)",
-                      "ANALYZE DELETE FROM orders", "SELECT * FROM orders WHERE id IN (:#in:ids) AND item = :#item LIMIT :#n")
-        source = self.source(user=self.owner, init="CREATE TABLE IF NOT EXISTS soon (a int)")
+                      self.hidden_delete, "SELECT * FROM orders WHERE id IN (:#in:ids) AND item = :#item " + self.first_rows)
+        source = self.source(user=self.owner, init=self.create_soon)
         report = self.examine([source, sending(*("sql:" + text for text in statements))]).expect("E0703.*itme", "E0703.*nowhere")
         self.assertIn("soon VALUES (:#a): it needs what the start creates", report.unchecked)
         self.assertEqual((self.admin("SELECT item FROM orders"), self.admin(self.tables)), ("tea", "orders"))
@@ -294,6 +297,30 @@ class Mariadb(Server, Case):
 
     def show_tables_to_user(self):
         self.admin(f"GRANT REFERENCES ON {self.name}.* TO {self.user}")
+
+
+@sqlserver.cases
+class SqlServer(Server, Case):
+    owner, tables = "owner", "SELECT name FROM sys.tables"
+    grant_create, create_soon = r"GRANT CREATE TABLE TO \[", sqlserver.tsql(Server.create_soon)
+    hidden_delete, first_rows = "SELECT 1 DELETE FROM orders", "ORDER BY id OFFSET 0 ROWS FETCH NEXT :#n ROWS ONLY"
+
+    def setUp(self) -> None:
+        Case.setUp(self)
+        self.scratch = self.enterContext(sqlserver.Scratch())
+        self.name = self.scratch.name + "_app"
+        self.scratch.add_user(self.name)
+        self.admin("CREATE TABLE orders (id int IDENTITY, item nvarchar(20))")
+        self.admin(f"GRANT INSERT ON orders TO {self.name}")
+
+    def admin(self, text: str) -> str:
+        return "\n".join(row[0] for row in self.scratch.rows(text))
+
+    def source(self, user: str | None = None, **more: str) -> dict[str, object]:
+        return bean("drom.sqlserver", url=self.scratch.url if user == self.owner else self.scratch.url_of(user or self.name), **more)
+
+    def show_tables_to_user(self) -> None:
+        self.admin(f"GRANT REFERENCES ON SCHEMA::dbo TO {self.name}")
 
 
 if __name__ == "__main__":

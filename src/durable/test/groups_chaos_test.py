@@ -56,7 +56,7 @@ ROUTES = f"""
 # Wrong routes, and what the checker must say of them.
 PLANTED = {"no-inbox": ("header: message", 'simple: "${uuid}"', "twice"),
            "memory": ("aggregationRepository: groups", "", "lost")}
-SERIAL = {"sqlite": "integer PRIMARY KEY", "postgres": "bigserial", "mysql": "serial"}
+SERIAL = {"sqlite": "integer PRIMARY KEY", "postgres": "bigserial", "mysql": "serial", "sqlserver": "bigint IDENTITY"}
 
 
 def check(acknowledged, history):

@@ -11,6 +11,7 @@ import unittest
 import urllib.parse
 import uuid
 
+import sqlserver
 from durable_nodes import Cluster, Node, available
 from service import data_folder, free_port
 
@@ -153,6 +154,11 @@ class MariaDb(Sqlite):
     kind = "mysql"
 
 
+@sqlserver.cases
+class SqlServer(Sqlite):
+    kind = "sqlserver"
+
+
 class SqliteMeetings(Case):
     """Where stored work meets transactions, crashes and renames."""
     routes = """
@@ -227,7 +233,7 @@ class SqliteMeetings(Case):
         columns = "name, correlation, lane, bucket, due_at, created_at, message"
         digits = "(" + " UNION ALL ".join(f"SELECT {n} AS n" for n in range(10)) + ")"
         tables = ", ".join(f"{digits} AS d{n}" for n in range(5))
-        copies = 1 if self.kind == "mysql" else 3  # enough to make a look slow
+        copies = 1 if self.kind in ("mysql", "sqlserver") else 3  # enough to make a look slow
         tables += f", {digits} AS d"
         self.cluster.sql(f"INSERT INTO drom_timer (id, {columns}) SELECT id, {columns} FROM drom_timer, {tables} "
                          f"WHERE failures = 0 AND d.n < {copies}")
@@ -281,6 +287,11 @@ class PostgresMeetings(SqliteMeetings):
 
 class MariaDbMeetings(SqliteMeetings):
     kind = "mysql"
+
+
+@sqlserver.cases
+class SqlServerMeetings(SqliteMeetings):
+    kind = "sqlserver"
 
 
 class Faults(Case):

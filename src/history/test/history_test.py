@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The history beside messages while its database misbehaves. Usage: history_test.py DROM [TEST...]"""
 import concurrent.futures
+import contextlib
 import os
 import pathlib
 import re
@@ -8,7 +9,9 @@ import subprocess
 import sys
 import unittest
 import uuid
+from collections.abc import Iterator
 
+import sqlserver
 from durable_nodes import Cluster, Node, available
 from service import free_port
 
@@ -62,14 +65,20 @@ class Scenarios:
 
 class ServerScenarios(Scenarios):
     lock = waiting = ""
+    bytes_type = "bytea"
+
+    @contextlib.contextmanager
+    def locked(self) -> Iterator[None]:
+        with subprocess.Popen(self.cluster.client[:-1], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as holder:
+            print(self.lock, file=holder.stdin, flush=True)
+            yield
 
     def test_a_locked_table_takes_no_connection_from_the_routes(self):
         self.change_bean("properties: {", "properties: {poolSize: 1, ")
         self.start()
         self.send(1)
         self.wait_for("moments_total", 1)
-        with subprocess.Popen(self.cluster.client[:-1], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as holder:
-            print(self.lock, file=holder.stdin, flush=True)
+        with self.locked():
             self.cluster.until(lambda: self.send(2) or self.cluster.sql(self.waiting), "a waiting write")
             self.assertEqual(self.node.request("/query")[0], 200)
             self.assertTrue(self.cluster.sql(self.waiting))
@@ -79,15 +88,15 @@ class ServerScenarios(Scenarios):
 
     def test_a_login_that_cannot_create_tables_writes_once_they_exist(self):
         user = "u" + uuid.uuid4().hex[:12]
-        self.change_bean("properties: {", f"properties: {{user: {user}, password: pw{user}, ")
-        self.create_user(user)
+        password = self.create_user(user)
+        self.change_bean("properties: {", f"properties: {{user: {user}, password: {password}, ")
         self.start()
         self.send(1)
         self.wait_for("failing", 1)
         self.assertIn("create the tables that the guide", self.cluster.log())
         guide = (pathlib.Path(__file__).parents[3] / "docs/guide/history.md").read_text()
         tables = re.search(r"```sql\n(.*?)```", guide, re.DOTALL)[1]
-        self.cluster.sql(tables.replace("bytea", "longblob") if self.kind == "mysql" else tables)
+        self.cluster.sql(tables.replace("bytea", self.bytes_type))
         self.wait_for("moments_total", 1)
         self.wait_for("failing", 0)
 
@@ -109,6 +118,7 @@ class Postgres(ServerScenarios, unittest.TestCase):
         self.cluster.sql(f"CREATE USER {user} PASSWORD 'pw{user}'; REVOKE CREATE ON SCHEMA public FROM PUBLIC;"
                          f"ALTER DEFAULT PRIVILEGES GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO {user}")
         self.addCleanup(self.cluster.sql, f"DROP OWNED BY {user}; DROP USER {user}")
+        return f"pw{user}"
 
     def test_an_outage_stops_neither_messages_nor_the_process(self):
         self.start()
@@ -125,7 +135,7 @@ class Postgres(ServerScenarios, unittest.TestCase):
 
 
 class Mysql(ServerScenarios, unittest.TestCase):
-    kind = "mysql"
+    kind, bytes_type = "mysql", "longblob"
     lock = "LOCK TABLES drom_history_part WRITE;"
     waiting = "SELECT 1 FROM information_schema.processlist WHERE db = database() AND state LIKE 'Waiting for table%'"
 
@@ -134,6 +144,21 @@ class Mysql(ServerScenarios, unittest.TestCase):
         self.cluster.sql(f"CREATE USER {user} IDENTIFIED BY 'pw{user}';"
                          f"GRANT SELECT, INSERT, UPDATE, DELETE ON {name}.* TO {user}")
         self.addCleanup(self.cluster.sql, f"DROP USER {user}")
+        return f"pw{user}"
+
+
+@sqlserver.cases
+class SqlServer(ServerScenarios, unittest.TestCase):
+    kind, bytes_type = "sqlserver", "varbinary(max)"
+    waiting = "SELECT 1 FROM sys.sysprocesses WHERE dbid = db_id() AND blocked <> 0"
+
+    def locked(self) -> contextlib.AbstractContextManager[None]:
+        return self.cluster.scratch.uncommitted("ALTER TABLE drom_history_part ADD held int")  # Babelfish ignores TABLOCKX
+
+    def create_user(self, user: str) -> str:
+        self.cluster.scratch.add_user(user)
+        self.cluster.sql(f"GRANT SELECT, INSERT, UPDATE, DELETE ON SCHEMA::dbo TO {user}")
+        return self.cluster.scratch.password
 
 
 if __name__ == "__main__":

@@ -22,7 +22,7 @@ class Cli(unittest.TestCase):
         self.where = ["--name", "orders", "--url", self.url]
 
     drop_index = "DROP INDEX outbox_orders_due"
-    quote = '"'
+    add_headers, create_trouble = 'ADD COLUMN "headers"', "CREATE TABLE IF NOT EXISTS drom_trouble"
 
     def call(self, verb, *arguments, code=0, where=None, stdin=subprocess.DEVNULL):
         result = subprocess.run([PROGRAM, "outbox", verb, *arguments, *(self.where if where is None else where)],
@@ -126,7 +126,7 @@ class Cli(unittest.TestCase):
 
     def relay(self, url, subscriber, until):
         """Runs the relay of a subscriber until its log has a line with `until`, and returns the log."""
-        kind = "mysql" if url.startswith("mysql") else "postgres"
+        kind = url.partition("://")[0] if "://" in url else "postgres"
         route = self.enterContext(tempfile.NamedTemporaryFile("w", suffix=".yaml"))
         json.dump([{"beans": [{"name": "db", "type": "drom." + kind, "properties": {"url": url}}]},
                    {"from": {"uri": f"outbox:orders?subscriber={subscriber}&createTable=false",
@@ -250,7 +250,7 @@ class Cli(unittest.TestCase):
     def test_verify_names_missing_columns(self):
         self.fill()
         self.sql("ALTER TABLE outbox_orders RENAME COLUMN headers TO meta")
-        self.assertIn(f"ADD COLUMN {self.quote}headers{self.quote}", self.call("verify", code=1).stdout)
+        self.assertIn(self.add_headers, self.call("verify", code=1).stdout)
         self.assertIn("no column headers", self.call("status", code=1).stderr)
 
     def test_mistakes_are_explained(self):
@@ -280,7 +280,7 @@ class Cli(unittest.TestCase):
         self.where = ["--url", self.url, "--uri", "outbox:x?format=mapped&table=OutboxMessages&idColumn=Id&"
                       "typeColumn=EventType&payloadColumn=Payload&createdColumn=CreatedAt&sentColumn=ProcessedAt"]
         self.assertIn("drom_lease does not exist", self.call("status", code=1).stderr)
-        self.assertIn("CREATE TABLE IF NOT EXISTS drom_trouble", self.call("init").stdout)
+        self.assertIn(self.create_trouble, self.call("init").stdout)
         self.call("init", "--apply")
         found = json.loads(self.call("status", "--json").stdout)
         self.assertEqual((found["due"], found["sent"]), (2, 1))
@@ -438,7 +438,7 @@ class MariadbCli(Cli):
     """The same on MariaDB, by its client."""
 
     drop_index = "ALTER TABLE outbox_orders DROP INDEX outbox_orders_due"
-    quote = "`"
+    add_headers = "ADD COLUMN `headers`"
 
     def setUp(self):
         server = os.environ.get("DROM_TEST_MARIADB")

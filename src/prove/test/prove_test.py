@@ -18,6 +18,8 @@ import unittest
 import urllib.parse
 from xml.etree import ElementTree
 
+import sqlserver
+
 PROGRAM = ""
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[2] / "examples"
@@ -428,9 +430,9 @@ class Servers(Case):
             raise (AssertionError if os.environ.get("DROM_CI") else unittest.SkipTest)(f"{variable} is not set")
         return os.environ[variable]
 
-    def check(self, kind, url, databases):
-        sound = self.write("sound.yaml", ON_SERVER % (kind, "outbox:orders"))
-        flawed = self.write("flawed.yaml", ON_SERVER % (kind, "kafka:orders?brokers=broker.invalid:9092"))
+    def check(self, kind, url, databases, own_sql=str):
+        sound = self.write("sound.yaml", own_sql(ON_SERVER) % (kind, "outbox:orders"))
+        flawed = self.write("flawed.yaml", own_sql(ON_SERVER) % (kind, "kafka:orders?brokers=broker.invalid:9092"))
         # A lease must end, and a rollback skips a generated id.
         for fault in ["kill:after-send:sound.yaml:24#1", "kill:before-commit:sound.yaml:13#1"]:
             self.assertEqual(self.prove(sound, *BODY, "--scratch-url", url, "--only", fault, code=0)["trials"], 1)
@@ -439,7 +441,7 @@ class Servers(Case):
         # The second process waits for the lock of the inbox. Without one, it does not see the row of the first.
         fault = "freeze:before-write:%s#1"
         self.assertEqual(self.prove(sound, *BODY, "--scratch-url", url, "--only", fault % "sound.yaml:19", code=0)["trials"], 1)
-        self.write("race.yaml", RACE % kind)
+        self.write("race.yaml", own_sql(RACE) % kind)
         report = self.prove("race.yaml", *BODY, "--scratch-url", url, "--only", fault % "race.yaml:9", code=1)
         self.assertEqual(self.findings(report), {("doubled", 9)})
         for fault in ["database-away:before-write:sound.yaml:19#1", "deadlock:before-commit:sound.yaml:13#1"]:
@@ -449,17 +451,24 @@ class Servers(Case):
         self.write("group.yaml", group)
         report = self.prove("group.yaml", *BODY, "--scratch-url", url, "--only", "kill:after-send:group.yaml:20#1", code=0)
         self.assertEqual(report["proofs"][0]["repeatedSends"], 1)
-        self.assertNotIn("drom_prove_", subprocess.run(databases, capture_output=True, text=True, check=True).stdout)
+        self.assertNotIn("drom_prove_", databases())
 
     def test_postgres(self):
         server = self.server("DROM_TEST_POSTGRES")
         url = "postgresql://?" + urllib.parse.urlencode(dict(word.split("=", 1) for word in server.split()))
-        self.check("postgres", url, ["psql", "-XAt", "-d", server, "-c", "SELECT datname FROM pg_database"])
+        self.check("postgres", url,
+                   lambda: subprocess.check_output(["psql", "-XAt", "-d", server, "-c", "SELECT datname FROM pg_database"], text=True))
 
     def test_mariadb(self):
         url = self.server("DROM_TEST_MARIADB")
-        self.check("mariadb", url, ["mariadb", "--no-defaults", "--skip-ssl", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"],
-                                    "-e", "SHOW DATABASES"])
+        client = ["mariadb", "--no-defaults", "--skip-ssl", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"]]
+        self.check("mariadb", url, lambda: subprocess.check_output([*client, "-e", "SHOW DATABASES"], text=True))
+
+    def test_sqlserver(self) -> None:
+        if not sqlserver.available():
+            self.skipTest("no server")
+        self.check("sqlserver", sqlserver.URL, lambda: str(sqlserver.master().values("SELECT name FROM sys.databases")),
+                   lambda text: sqlserver.tsql(text).replace("SERIAL, item TEXT, at TIMESTAMP", "int IDENTITY, item TEXT, at datetime2"))
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ import tempfile
 import unittest
 import urllib.parse
 
+import sqlserver
 from topology import PATIENCE_S, Engine, Node, require, until
 
 BEAN = '- beans: [ { name: db, type: drom.%s, properties: { url: "%s", init: "%s" } } ]\n'
@@ -31,13 +32,14 @@ def call(*command, code=0):
 
 class Shared:
     name = f"shared{os.getpid()}"
+    own_sql = staticmethod(str)
 
     def drom(self, *words, code=0):
         return call(sys.argv[1], *words, "--url", self.url, code=code)
 
     def run_together(self, count, url, init=""):
         folder = self.enterContext(tempfile.TemporaryDirectory())
-        engines = [Engine(folder, f"e{i}", BEAN % (self.bean, url, init) + STORES).start() for i in range(count)]
+        engines = [Engine(folder, f"e{i}", BEAN % (self.bean, url, self.own_sql(init)) + STORES).start() for i in range(count)]
         for engine in engines:
             until(engine.ready, "the replica is ready")
         for engine in engines:
@@ -45,7 +47,7 @@ class Shared:
 
     def test_replicas_that_start_together_run_init_in_turn(self):
         self.run_together(3, self.url, "CREATE TABLE IF NOT EXISTS seeds (id int PRIMARY KEY); INSERT INTO seeds SELECT 1 "
-                          f"WHERE NOT EXISTS (SELECT 1 FROM seeds); SELECT {self.sleep}(0.3)")
+                          f"WHERE NOT EXISTS (SELECT 1 FROM seeds); {self.sleep}")
 
     def test_status_finds_an_outbox_in_another_schema_that_never_had_a_relay(self):
         table = f"{self.name}_sales.events"
@@ -56,7 +58,7 @@ class Shared:
 
 
 class Pooled(Shared, unittest.TestCase):
-    bean, sleep, variable = "postgres", "pg_sleep", "DROM_TEST_POSTGRES_POOLER"
+    bean, sleep, variable = "postgres", "SELECT pg_sleep(0.3)", "DROM_TEST_POSTGRES_POOLER"
 
     def setUp(self):
         if self.variable not in os.environ:
@@ -112,7 +114,7 @@ class Postgres(Pooled):
 
 @unittest.skipUnless("DROM_TEST_MARIADB" in os.environ, "DROM_TEST_MARIADB is not set")
 class Mariadb(Shared, unittest.TestCase):
-    bean, sleep = "mysql", "sleep"
+    bean, sleep = "mysql", "SELECT sleep(0.3)"
 
     def setUp(self):
         self.server = urllib.parse.urlsplit(os.environ["DROM_TEST_MARIADB"])
@@ -126,6 +128,16 @@ class Mariadb(Shared, unittest.TestCase):
                     f"--password={at.password or ''}", "-e", text)
 
 
+@sqlserver.cases
+class SqlServer(Shared, unittest.TestCase):
+    bean, own_sql = "sqlserver", staticmethod(sqlserver.tsql)
+
+    def setUp(self) -> None:
+        scratch = self.enterContext(sqlserver.Scratch())
+        self.url, self.sql = scratch.url, scratch.rows
+        self.sleep = "SELECT pg_sleep(0.3)" if sqlserver.is_babelfish() else "WAITFOR DELAY '00:00:00.3'"
+
+
 if __name__ == "__main__":
-    require("DROM_TEST_POSTGRES" in os.environ, "PostgreSQL")
+    require("DROM_TEST_POSTGRES" in os.environ or sqlserver.URL, "PostgreSQL")
     unittest.main(argv=sys.argv[:1] + sys.argv[2:])

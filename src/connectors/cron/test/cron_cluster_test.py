@@ -6,6 +6,7 @@ import subprocess
 import sys
 import unittest
 
+import sqlserver
 from service import Service, data_folder
 
 PROGRAM = sys.argv.pop(1)
@@ -94,6 +95,12 @@ class MariaDb(Sqlite):
         url = self.server("DROM_TEST_MARIADB")
         self.fresh_database("mariadb", "--no-defaults", "--skip-ssl", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"], "-e")
         self.bean = f'type: drom.mysql, properties: {{url: "{url}drom_cron"}}'
+
+
+@sqlserver.cases
+class SqlServer(Sqlite):
+    def setUp(self) -> None:
+        self.bean = f'type: drom.sqlserver, properties: {{url: "{self.enterContext(sqlserver.Scratch()).url}"}}'
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 import sys
 import unittest
 
+import sqlserver
 from durable_nodes import Cluster, Node, available
 
 PROGRAM = sys.argv.pop(1)
@@ -93,6 +94,11 @@ class Postgres(Sqlite):
 
 class Mysql(Sqlite):
     kind = "mysql"
+
+
+@sqlserver.cases
+class SqlServer(Sqlite):
+    kind = "sqlserver"
 
 
 if __name__ == "__main__":

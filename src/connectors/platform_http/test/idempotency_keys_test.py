@@ -13,6 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from urllib.parse import urlsplit
 
+import sqlserver
 from service import PATIENCE_S, Service, data_folder
 
 PROGRAM = ""
@@ -62,6 +63,8 @@ class Gate(http.server.BaseHTTPRequestHandler):
 
 
 class Sqlite(unittest.TestCase):
+    text, create_absent = ROUTES, "CREATE TABLE IF NOT EXISTS absent"
+
     @classmethod
     def database(cls, name):
         return "drom.sqlite", f'file: "{cls.folder}/{name}"'
@@ -74,7 +77,7 @@ class Sqlite(unittest.TestCase):
         threading.Thread(target=gate.serve_forever, args=[0.05], daemon=True).start()
         cls.addClassCleanup(gate.shutdown)
         cls.routes = Path(cls.folder, "routes.yaml")
-        text = ROUTES.replace("TYPE", kind).replace("GATE", f"http://127.0.0.1:{gate.server_port}/")
+        text = cls.text.replace("TYPE", kind).replace("GATE", f"http://127.0.0.1:{gate.server_port}/")
         cls.routes.write_text(text.replace("SOURCE", source))
         cls.pool = cls.enterClassContext(ThreadPoolExecutor(12))
         cls.a, cls.b = cls.node(), cls.node()
@@ -205,7 +208,7 @@ class Sqlite(unittest.TestCase):
         strict = self.routes.with_name("strict.yaml")
         strict.write_text(self.routes.read_text().replace("transacted: false", "createTable: false, table: absent"))
         done = subprocess.run([PROGRAM, "run", strict, "-D", "drom.http.port=0"], capture_output=True, text=True, timeout=PATIENCE_S)
-        self.assertIn("CREATE TABLE IF NOT EXISTS absent", done.stderr)
+        self.assertIn(self.create_absent, done.stderr)
 
     def test_the_openapi_document_names_the_header(self):
         paths = self.a.json("/openapi")["paths"]
@@ -243,6 +246,15 @@ class Mariadb(Postgres):
         url = server("DROM_TEST_MARIADB")
         subprocess.run(["mariadb", "-uroot", "-h127.0.0.1", f"-P{urlsplit(url).port}", "-e", f"CREATE DATABASE {name}"], check=True)
         return "drom.mysql", f'url: "{url}{name}"'
+
+
+@sqlserver.cases
+class SqlServer(Postgres):
+    text, create_absent = sqlserver.tsql(ROUTES), "CREATE TABLE absent"
+
+    @classmethod
+    def database(cls, name: str) -> tuple[str, str]:
+        return "drom.sqlserver", f'url: "{cls.enterClassContext(sqlserver.Scratch()).url}"'
 
 
 if __name__ == "__main__":

@@ -12,8 +12,9 @@ import unittest
 import urllib.error
 import urllib.request
 
+import sqlserver
 from saga_rig import Database, Target, until
-from saga_routes import BLOCKS, ROUTES, SIGNAL, WAIT, A, B, C
+from saga_routes import BLOCKS, ROUTES, SIGNAL, WAIT, WRONG, A, B, C
 from service import Service, data_folder, free_port
 
 DROM = sys.argv.pop(1)
@@ -462,28 +463,14 @@ class MariaDb(Sqlite):
     store = "mysql"
 
 
+@sqlserver.cases
+class SqlServer(Sqlite):
+    store = "sqlserver"
+
+
 class Validate(unittest.TestCase):
     def test_wrong_sagas_are_refused(self):
-        forward = "sagaStep: {name: f, forwardOnly: true}, "
-        for steps, more, finding in [
-                ("log: x", "", "cannot go on at 'log'"), ("", "", "has no steps"), (f"{A}, {A}", "", "two steps"),
-                ("sagaStep: {name: a/b}", "", "cannot name a step"), ("sagaStep: {}", "", "name"),
-                ("sagaWait: {name: go, count: 0}", "", "count"), (forward + A, "", "'compensation' has no effect"),
-                (forward + "sagaWait: {name: go, timeout: 1s}", "", "cannot be compensated"),
-                (A, SIGNAL, "does not wait for 'go'"), (WAIT, SIGNAL.replace("=order", "=odrer"), "no saga has the name"),
-                ("sagaWait: {name: go, count: 2}", SIGNAL.replace("&messageId=${body}", ""), "set messageId"),
-                ("sagaStep: {name: a, transacted: true, action: 'file:out'}", "", "can lose its send"),
-                ("multicast: {parallelProcessing: true, steps: [" + forward + WAIT + "]}", "", "a parallel branch could fail"),
-                ("filter: {header: x, steps: [" + forward + "]}, sagaReject: no", "", "cannot be compensated"),
-                ("split: {header: x, steps: [sagaReject: no, " + forward + "]}", "", "of an earlier item"),
-                ("split: {header: x, aggregationStrategy: UseLatest, steps: [" + A + "]}", "", "has no 'aggregationStrategy'"),
-                ("split: {header: x, steps: [" + WAIT + "]}", SIGNAL, "set item"), ("split: {header: x}", "", "has no steps"),
-                ("sagaWait: {name: go, event: [{name: a}]}", SIGNAL, "does not wait for 'go'"),
-                ("sagaWait: {name: go, reminder: [{name: r, action: URL/r}]}", "", "does not say when"),
-                ("sagaWait: {name: go, timeout: 1h, reminder: [{name: r, after: 1d, action: URL/r}]}", "", "times out before"),
-                ("sagaWait: {name: go, otherwise: {steps: []}}", "", "no effect without a timeout"),
-                ("sagaStep: {name: a, steps: [sagaReject: no]}", "", "not inside a sagaStep"),
-                (A, "      - " + WAIT, "is not in a saga with a name")]:
+        for steps, more, finding in WRONG:
             with self.subTest(finding), data_folder() as data:
                 text = (ROUTES + more).replace("STEPS", steps).replace("URL/", "mock:").replace(", SETTINGS", "")
                 pathlib.Path(data, "r.yaml").write_text(text.replace("BEAN", Database("sqlite", data).bean))

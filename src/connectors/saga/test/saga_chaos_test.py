@@ -1,6 +1,6 @@
 """Kills and freezes three nodes that run sagas, cuts their database sessions, and checks the history.
 
-    saga_chaos_test.py DROM [--kills N] [--seed N] [--stores sqlite postgres mysql] [--plant FAULT]
+    saga_chaos_test.py DROM [--kills N] [--seed N] [--stores sqlite postgres mysql sqlserver] [--plant FAULT]
 
 --kills counts for each store. The seed fixes the faults and their order, not the scheduling of the processes.
 """

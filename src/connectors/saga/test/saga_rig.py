@@ -9,7 +9,9 @@ import time
 import unittest
 import uuid
 
-STORES = ("sqlite", "postgres", "mysql")
+import sqlserver
+
+STORES = ("sqlite", "postgres", "mysql", "sqlserver")
 
 
 def until(condition, explain=str, seconds=90):
@@ -27,7 +29,12 @@ class Database(contextlib.AbstractContextManager):
         self.store = store
         self.name = "saga_" + uuid.uuid4().hex[:12]
         self.url = f"{folder}/saga.db"
-        if store != "sqlite":
+        if store == "sqlserver":
+            if not sqlserver.URL:
+                raise unittest.SkipTest("DROM_TEST_SQLSERVER is not set")
+            self.scratch = sqlserver.Scratch()
+            self.url = self.scratch.url
+        elif store != "sqlite":
             variable = "DROM_TEST_POSTGRES" if store == "postgres" else "DROM_TEST_MARIADB"
             if variable not in os.environ:
                 assert "DROM_CI" not in os.environ, f"{variable} is not set"
@@ -40,10 +47,14 @@ class Database(contextlib.AbstractContextManager):
         self.bean = f'{{name: db, type: drom.{store}, properties: {{{option}: "{self.url}"}}}}'
 
     def __exit__(self, *_):
-        if self.store != "sqlite":
+        if self.store == "sqlserver":
+            self.scratch.close()
+        elif self.store != "sqlite":
             self.rows(f"DROP DATABASE {self.name}" + " WITH (FORCE)" * (self.store == "postgres"), inside=False)
 
     def rows(self, text, inside=True):
+        if self.store == "sqlserver":
+            return self.scratch.rows(text)
         if self.store == "sqlite":
             with contextlib.closing(sqlite3.connect(self.url, timeout=60, isolation_level=None)) as db:
                 return [[str(value) for value in row] for row in db.execute(text)]
@@ -62,6 +73,8 @@ class Database(contextlib.AbstractContextManager):
         """Ends the sessions of this database, and of no other."""
         if self.store == "postgres":
             self.rows(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{self.name}'", False)
+        if self.store == "sqlserver":
+            self.scratch.cut_connections()
         if self.store == "mysql":
             # MySQL's information_schema.processlist fails while any session runs a statement with binary data.
             found = self.rows("SELECT id FROM /*M! information_schema.processlist */ /*!80022 performance_schema.processlist */"

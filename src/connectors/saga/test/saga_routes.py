@@ -34,3 +34,24 @@ BLOCKS = """
 """
 A, B, C = (f"sagaStep: {{name: {name}, action: URL/{name}, compensation: URL/un{name}}}" for name in "abc")
 WAIT = "sagaWait: {name: go}"
+FORWARD = "sagaStep: {name: f, forwardOnly: true}, "
+# Steps, further routes, and what `drom validate` says of them.
+WRONG = [
+    ("log: x", "", "cannot go on at 'log'"), ("", "", "has no steps"), (f"{A}, {A}", "", "two steps"),
+    ("sagaStep: {name: a/b}", "", "cannot name a step"), ("sagaStep: {}", "", "name"),
+    ("sagaWait: {name: go, count: 0}", "", "count"), (FORWARD + A, "", "'compensation' has no effect"),
+    (FORWARD + "sagaWait: {name: go, timeout: 1s}", "", "cannot be compensated"),
+    (A, SIGNAL, "does not wait for 'go'"), (WAIT, SIGNAL.replace("=order", "=odrer"), "no saga has the name"),
+    ("sagaWait: {name: go, count: 2}", SIGNAL.replace("&messageId=${body}", ""), "set messageId"),
+    ("sagaStep: {name: a, transacted: true, action: 'file:out'}", "", "can lose its send"),
+    ("multicast: {parallelProcessing: true, steps: [" + FORWARD + WAIT + "]}", "", "a parallel branch could fail"),
+    ("filter: {header: x, steps: [" + FORWARD + "]}, sagaReject: no", "", "cannot be compensated"),
+    ("split: {header: x, steps: [sagaReject: no, " + FORWARD + "]}", "", "of an earlier item"),
+    ("split: {header: x, aggregationStrategy: UseLatest, steps: [" + A + "]}", "", "has no 'aggregationStrategy'"),
+    ("split: {header: x, steps: [" + WAIT + "]}", SIGNAL, "set item"), ("split: {header: x}", "", "has no steps"),
+    ("sagaWait: {name: go, event: [{name: a}]}", SIGNAL, "does not wait for 'go'"),
+    ("sagaWait: {name: go, reminder: [{name: r, action: URL/r}]}", "", "does not say when"),
+    ("sagaWait: {name: go, timeout: 1h, reminder: [{name: r, after: 1d, action: URL/r}]}", "", "times out before"),
+    ("sagaWait: {name: go, otherwise: {steps: []}}", "", "no effect without a timeout"),
+    ("sagaStep: {name: a, steps: [sagaReject: no]}", "", "not inside a sagaStep"),
+    (A, "      - " + WAIT, "is not in a saga with a name")]
