@@ -52,6 +52,9 @@ class SqlServer(unittest.TestCase):
         self.cluster.until(lambda: self.node.process.poll() or self.node.request("/up")[0] == 200, "the start")
         self.assertIsNone(self.node.process.poll(), self.cluster.log())
 
+    def tearDown(self) -> None:
+        self.assertNotIn("SQL Server:", self.cluster.log())  # no statement has failed, also in the background
+
     def post(self, path: str, key: str) -> None:
         self.assertEqual(self.node.request(f"{path}?key={urllib.parse.quote(key)}", "x")[0], 200, self.cluster.log())
 
@@ -86,14 +89,14 @@ class SqlServer(unittest.TestCase):
     def test_a_table_with_guids_is_relayed_as_it_is_in_the_order_of_creation(self) -> None:
         # The ids sort against the times, as text and as GUIDs.
         ids = [f"{n}bcdef01-2345-4678-9abc-{n}0123456789a" for n in (4, 3, 2, 1)]
-        insert = "INSERT INTO OutboxMessages VALUES ('{}', 'OrderPlaced', N'{{\"item\": \"Grüße 🐪\"}}', '2026-01-01T00:00:0{}.1234567', {})"
+        insert = "INSERT INTO OutboxMessages VALUES ('{}', 'Placed', N'{{\"item\": \"Grüße 🐪\"}}', '2026-01-01T00:00:0{}.1234567', {})"
         self.start(RELAY, "CREATE TABLE OutboxMessages (Id uniqueidentifier PRIMARY KEY, EventType nvarchar(200) NOT NULL, "
                    "Payload nvarchar(max) NOT NULL, CreatedAt datetime2 NOT NULL, ProcessedAt datetime2 NULL)",
                    insert.format(ids[0], 0, "'2026-01-02'"), insert.format(ids[2], 2, "NULL"), insert.format(ids[1], 1, "NULL"))
         self.cluster.sql(insert.format(ids[3], 3, "NULL"))
         self.cluster.until(lambda: self.cluster.count("OutboxMessages WHERE ProcessedAt IS NULL") == 0, "the marks")
         self.assertEqual(self.node.stop(), 0)
-        self.assertEqual(self.got(), [name + ' OrderPlaced {"item": "Grüße 🐪"}' for name in ids[1:]])
+        self.assertEqual(self.got(), [name + ' Placed {"item": "Grüße 🐪"}' for name in ids[1:]])
         self.assertEqual(self.cluster.count("OutboxMessages WHERE abs(datediff(minute, ProcessedAt, sysutcdatetime())) < 10"), 3)
         self.assertEqual(self.cluster.count("sys.columns WHERE object_id = object_id('OutboxMessages')"), 5)
 

@@ -135,7 +135,7 @@ class SqlServer(Shared, unittest.TestCase):
     def setUp(self) -> None:
         scratch = self.enterContext(sqlserver.Scratch())
         self.url, self.sql = scratch.url, scratch.rows
-        self.sleep = "SELECT pg_sleep(0.3)" if sqlserver.is_babelfish() else "WAITFOR DELAY '00:00:00.3'"
+        self.sleep = "SELECT count(*) FROM pg_sleep(0.3)" if sqlserver.is_babelfish() else "WAITFOR DELAY '00:00:00.3'"
 
 
 if __name__ == "__main__":
