@@ -76,11 +76,6 @@ def is_babelfish() -> bool:
     return bool(master().values("SELECT @@VERSION")[0][0].startswith("Babelfish"))
 
 
-def skip_on_babelfish(reason: str) -> None:
-    if is_babelfish():
-        raise unittest.SkipTest("Babelfish " + reason)
-
-
 def administer(text: str) -> None:
     """Tries again while a session is still ending, or another test holds the catalog."""
     deadline = time.monotonic() + PATIENCE_S
