@@ -82,12 +82,14 @@ make_deb() {
   seal deb dromedary <<END
 Depends: $depends
 Recommends: $recommends
+Suggests: tdsodbc
 Section: net
 Description: integration engine with transactional guarantees
  Runs routes written in Apache Camel's YAML between HTTP, databases, brokers
  and files, with a transactional outbox and inbox.
  .
- The recommended libraries are loaded when a route needs them.
+ The recommended libraries are loaded when a route needs them. SQL Server also
+ needs an ODBC driver: tdsodbc, or Microsoft's msodbcsql18.
 END
 }
 
@@ -108,12 +110,14 @@ END
 }
 
 make_archive() {
-  local name file needed bundled=() plugins=()
+  local name file needed bundled=() plugins=() drivers=()
   name=dromedary-$version-linux-$(uname -m)
   # MariaDB's client loads these to log in, for example to MySQL 8.
   [[ $(ldd "$build/bin/drom_eager") != *libmariadb* ]] || plugins=("$libraries"/libmariadb3/plugin/*.so)
-  needed=$(ldd "$build/bin/drom_eager" "${plugins[@]}" | awk '$2 == "=>" { print $3 }' | sort -u)
-  for file in $needed; do
+  # ODBC finds FreeTDS among the libraries, unless the machine has its own.
+  [[ $(ldd "$build/bin/drom_eager") != *libodbc* ]] || drivers=("$libraries/odbc/libtdsodbc.so")
+  needed=$(ldd "$build/bin/drom_eager" "${plugins[@]}" "${drivers[@]}" | awk '$2 == "=>" { print $3 }' | sort -u)
+  for file in $needed "${drivers[@]}"; do
     [[ $(owner "$file") == libc6 ]] || bundled+=("$file")
   done
   stage "$name" "${built_in[@]}" "${bundled[@]}"

@@ -42,3 +42,39 @@ jobs:
         with:
           path: ~/.local/state/dromedary
           key: legs-${{ github.run_id }}-${{ github.run_attempt }}
+
+  sqlserver:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: debian:12
+      options: --init --shm-size 1g
+    services:
+      sqlserver:
+        image: mcr.microsoft.com/mssql/server:2022-latest
+        env:
+          ACCEPT_EULA: "Y"
+          MSSQL_SA_PASSWORD: Drom-test-1  # only this job can reach the server
+        options: >-
+          --health-cmd "/opt/mssql-tools18/bin/sqlcmd -C -b -U sa -P Drom-test-1 -Q 'SELECT 1'"
+          --health-interval 5s --health-retries 30
+    env:
+      DROM_CI: 1
+      SERVER: sqlserver://sa:Drom-test-1@sqlserver:1433/?sslmode=require  # it signs its own certificate
+      SUITES: ^(unit\.(sql|outbox|durable|saga|history|sql_connector|cron)|chaos_sqlserver)$
+    steps:
+      - name: Install git, without which the checkout is no repository
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git procps
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: FreeTDS
+        run: DROM_TEST_SQLSERVER="$SERVER&driver=freetds" ./dev test "$SUITES"
+      - name: Microsoft's driver
+        if: ${{ !cancelled() }}
+        run: |
+          driver=$(python3 -B src/sql/sqlserver/test/microsoft.py)
+          DROM_TEST_SQLSERVER="$SERVER&driver=$driver" ./dev test "$SUITES"

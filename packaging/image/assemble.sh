@@ -16,6 +16,7 @@ extras=(
   netbase                      # names of ports and protocols
   openssl-provider-legacy      # older PKCS12 files
   libsasl2-modules-gssapi-mit  # Kerberos for Kafka
+  tdsodbc                      # the ODBC driver for SQL Server
 )
 unwanted='^/usr/share/(doc|man|info|locale|lintian|bug|gdb)/|^/usr/sbin/|^/usr/bin/tini-static$'
 

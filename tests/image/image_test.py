@@ -148,7 +148,7 @@ class Content(ContainerTest):
 
     def test_each_library_that_the_program_names_loads_and_so_do_their_plugins(self):
         plugins = ("libmariadb3/plugin/caching_sha2_password.so", "libmariadb3/plugin/client_ed25519.so", "ossl-modules/legacy.so",
-                   "sasl2/libgssapiv2.so")
+                   "sasl2/libgssapiv2.so", "odbc/libtdsodbc.so")
         loader, *files = (f"/{library(name).relative_to(unpacked())}" for name in ("ld-linux*", *client_libraries(), *plugins))
         # The loader only warns of a file that it cannot preload.
         self.assertRegex(self.succeeds("--preload", " ".join(files), "/usr/bin/drom", "--version", entrypoint=[loader]), r"\Adrom .*\n\Z")

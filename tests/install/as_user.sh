@@ -54,13 +54,14 @@ loads_clients() {
     - { name: a, type: drom.sqlite, properties: { file: a.db } }
     - { name: b, type: drom.postgres, properties: { url: "postgresql://localhost:1/b" } }
     - { name: c, type: drom.mysql, properties: { url: "mysql://c@localhost:1/c" } }
+    - { name: d, type: drom.sqlserver, properties: { url: "sqlserver://d@localhost:1/d" } }
 - route:
     from:
       uri: timer:t
       steps: [to: "kafka:a?brokers=localhost:1", to: "rabbitmq:a", to: "https://localhost:1/"]
 END
   LD_DEBUG=libs "$1" validate clients.yaml >log 2>&1
-  [[ $(grep -cE 'calling init: .*/lib(sqlite3|pq|mariadb|rdkafka|rabbitmq|ssl)\.' log) == 6 ]]
+  [[ $(grep -cE 'calling init: .*/lib(sqlite3|pq|mariadb|odbc|rdkafka|rabbitmq|ssl)\.' log) == 7 ]]
 }
 
 # names_package COMMAND...: it fails for want of Kafka's client, and works after the command that it names.

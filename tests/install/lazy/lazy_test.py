@@ -24,6 +24,7 @@ USES = [  # the part, its library, a file that uses it
     ("drom.sqlite", "libsqlite3.so.0", BEAN % ("drom.sqlite", "file: a.db")),
     ("drom.postgres", "libpq.so.5", BEAN % ("drom.postgres", "url: 'postgresql://localhost:1/a'")),
     ("drom.mysql", "libmariadb.so.3", BEAN % ("drom.mysql", "url: 'mysql://a@localhost:1/a'")),
+    ("drom.sqlserver", "libodbc.so.2", BEAN % ("drom.sqlserver", "url: 'sqlserver://a@localhost:1/a'")),
     *((name, library, "- from: {uri: 'timer:t', steps: [setBody: {" + name + ": '1'}]}")
       for name, library in [("jq", "libjq.so.1"), ("lua", "liblua5.4.so.0"), ("xpath", "libxml2.so.2")]),
 ]
