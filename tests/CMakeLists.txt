@@ -45,6 +45,11 @@ file(GLOB sources CONFIGURE_DEPENDS combination/*.cpp)
 drom_gtest(combination_test NAME unit.combination LABEL unit SOURCES ${sources})
 
 drom_gtest(golden_sql_test NAME golden.sql LABEL unit SOURCES golden/sql_test.cpp)
+if(DROM_SQLSERVER)  # the test of this name finds it beside the program
+  add_executable(sqlserver_statements golden/sqlserver/statements.cpp)
+  target_link_libraries(sqlserver_statements PRIVATE drom_pch_test drom)
+  target_precompile_headers(sqlserver_statements REUSE_FROM drom_pch_test)
+endif()
 drom_gtest(golden_errors_test NAME golden.errors LABEL system SOURCES golden/errors_test.cpp)
 add_dependencies(golden_errors_test drom_exe)
 target_compile_definitions(golden_errors_test PRIVATE DROM_PROGRAM="$<TARGET_FILE:drom_exe>")
@@ -102,6 +107,9 @@ drom_gtest(patterns_test NAME unit.patterns LABEL unit SOURCES ${CMAKE_CURRENT_B
 # The tests that start the program. A plugin adds its own, if it is built.
 file(GLOB_RECURSE folders CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src/*_test.py)
 list(FILTER folders EXCLUDE REGEX "^src/(connectors|formats|languages)/")
+if(NOT DROM_SQLSERVER)
+  list(FILTER folders EXCLUDE REGEX "^src/sql/sqlserver/")
+endif()
 list(TRANSFORM folders REPLACE "/[^/]+$" "")
 list(REMOVE_DUPLICATES folders)
 foreach(folder tests/system console/test ${folders})
