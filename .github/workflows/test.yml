@@ -61,7 +61,7 @@ jobs:
     env:
       DROM_CI: 1
       SERVER: sqlserver://sa:Drom-test-1@sqlserver:1433/?sslmode=require  # it signs its own certificate
-      SUITES: ^(unit\.(sql|outbox|durable|saga|history|sql_connector|cron)|chaos_sqlserver)$
+      SUITES: ^(unit\.(sql|outbox|durable|saga|history|sql_connector|cron)|.*sqlserver.*|durable_saga|saga_chaos|groups|groups_chaos|history|dead_letter_table|idempotency_keys|cron_cluster|doctor|prove\.others|uniform_commands|shared_database|dotnet_guide)$
     steps:
       - name: Install git, without which the checkout is no repository
         run: |

@@ -45,7 +45,7 @@ std::string ddl(const sql::Syntax& syntax, const std::vector<Table>& tables) {
 async<Result<void>> prepare(sql::Database& database, std::vector<Table> tables, bool create,
                             std::string command) {
   const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
-  const Result<void> isolated = co_await sql::require_snapshots(database);
+  const Result<void> isolated = co_await sql::require_settings(database);
   if (!isolated) co_return isolated;
   tables.push_back({.name = "drom_lease", .columns = {}});
   for (const Table& table : tables) {

@@ -11,6 +11,7 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
+import sqlserver
 from kafka_topics import make_topic
 from service import Service, data_folder
 
@@ -47,6 +48,7 @@ class Backend(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.server.calls.append(self.path)
+        self.server.bodies.append(body)
         self.answer(422 if self.path == "/ship" and b"gold" in body else 200, body)
 
     def answer(self, status, body):
@@ -104,7 +106,7 @@ class Guide(unittest.TestCase):
 
     def backend(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Backend)
-        server.calls, server.documents, server.together = [], {}, threading.Barrier(6)
+        server.calls, server.bodies, server.documents, server.together = [], [], {}, threading.Barrier(6)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -217,6 +219,20 @@ class Guide(unittest.TestCase):
         copies = self.rabbit("POST", "queues/%2F/guide-copy/get", {"count": 2, "ackmode": "ack_requeue_false", "encoding": "auto"})
         self.assertEqual([(one["properties"]["message_id"], one["properties"]["type"], one["properties"]["headers"]["traceparent"])
                           for one in copies], [(event, "OrderCreated", TRACE)] * 2)
+
+    def test_the_table_on_sql_server(self):
+        if not sqlserver.available():
+            self.skipTest("no server")
+        scratch, backend = self.enterContext(sqlserver.Scratch()), self.backend()
+        url = urllib.parse.urlsplit(scratch.url)
+        self.settings["db"] = (f"Server=tcp:{url.hostname},{url.port};Initial Catalog={scratch.name};User ID={url.username};"
+                               f"Password={urllib.parse.unquote(url.password)};TrustServerCertificate=True;Max Pool Size=20")
+        scratch.rows(blocks(PAGE, "tsql")[0])
+        for order in 2, 1:
+            scratch.rows(f"INSERT INTO Outbox VALUES (newid(), 'OrderCreated', '[{order}]', '2026010{order}', NULL)")
+        self.start("sqlserver.yaml")
+        self.service.until(lambda: not scratch.rows("SELECT 1 FROM Outbox WHERE ProcessedAt IS NULL"), "all marked")
+        self.assertCountEqual(backend.bodies, [b"[1]", b"[2]"])
 
     def rabbit(self, method, path, body=None):
         url = urllib.parse.urlsplit(self.server("DROM_TEST_RABBITMQ_MANAGEMENT"))

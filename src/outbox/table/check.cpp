@@ -273,7 +273,7 @@ async<Result<void>> probe(sql::Database& database, TableShape shape, SentPolicy 
 
 async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shape, SentPolicy sent,
                                         bool create) {
-  const Result<void> isolated = co_await sql::require_snapshots(database);
+  const Result<void> isolated = co_await sql::require_settings(database);
   if (!isolated) co_return isolated.error();
   Result<CatalogTable> table = co_await read_catalog(database, shape.table);
   if (!table) co_return std::move(table.error());

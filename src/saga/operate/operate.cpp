@@ -1,5 +1,6 @@
 #include "saga/operate/operate.hpp"
 
+#include "base/text.hpp"
 #include "durable/bucket_owner.hpp"
 #include "saga/operate/path.hpp"
 #include "saga/operate/work_view.hpp"
@@ -92,7 +93,7 @@ async<Result<sql::Rows>> list(Store& store, Filter filter) {
       "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND "
       "(ended_at IS NULL OR $13{text} IS NOT NULL OR $16{text} IS NOT NULL))) "
       "AND ($4{text} IS NULL OR step = $4{text} OR {begins} "
-      "OR step LIKE $8{text} OR step LIKE $9{text} OR step LIKE $10{text}) "
+      "OR step LIKE $8{text} ESCAPE '!' OR step LIKE $9{text} ESCAPE '!' OR step LIKE $10{text} ESCAPE '!') "
       "AND ($6{text} IS NULL OR replace(last_error, $6{text}, '') <> last_error) "
       "AND ($7{bigint} IS NULL OR created_at < {now} - $7{bigint}) "
       "AND ($11{bigint} IS NULL OR created_at >= {now} - $11{bigint}) "
@@ -101,12 +102,15 @@ async<Result<sql::Rows>> list(Store& store, Filter filter) {
       "AND ($16{text} IS NULL OR status = $16{text} OR " +
       std::string(kPhaseOfRow) + " = $16{text}) ORDER BY created_at, id {LIMIT $3{bigint}}";
   const size_t slash = filter.id.find('/');
+  std::string pattern;
+  for (const char c : filter.step)
+    pattern.append(std::string_view("!%_[").find(c) == kNone ? "" : "!") += c;
   return select(
       store, store.command(
                  kSelect.c_str(),
                  {or_null(filter.name), or_null(filter.status), filter.limit, or_null(filter.step),
                   filter.step + "[", or_null(filter.error), or_null(filter.older_than),
-                  filter.step + ", %", "%, " + filter.step + ", %", "%, " + filter.step,
+                  pattern + ", %", "%, " + pattern + ", %", "%, " + pattern,
                   or_null(filter.newer_than), or_null(filter.key), or_null(filter.id),
                   filter.id.substr(0, slash), filter.id.substr(slash + 1), or_null(filter.phase)}));
 }

@@ -29,17 +29,16 @@ Command explain_plainly(Command statement) {
   return {"EXPLAIN " + statement.sql, std::move(statement.params)};
 }
 
-async<Result<void>> require_snapshots(Database& database) {
-  const Piece<0>& query = Syntax::of(database.dialect()).catalog.lacks_snapshots;
+async<Result<void>> require_settings(Database& database) {
+  const Piece<0>& query = Syntax::of(database.dialect()).catalog.lacks_setting;
   if (!query) co_return Result<void>();
   const Result<Rows> cure = co_await database.execute(query(), List());
   if (!cure) co_return cure.error();
   if (cure->rows.empty()) co_return Result<void>();
   co_return Error(
       ErrorKind::config,
-      "reads of data source '" + database.name() +
-          "' see no snapshot, so events could overtake each other",
-      "run this once; it ends the other sessions of the database: " + cure->rows[0][0].to_text());
+      "data source '" + database.name() + "' is not ready: " + cure->rows[0].back().to_text(),
+      "run this once: " + cure->rows[0][0].to_text());
 }
 
 async<Result<bool>> table_exists(Database& database, std::string table, std::string owner) {

@@ -55,8 +55,8 @@ struct CatalogSql {
   Flag ignores_case;    // of the names of tables
   Piece<0> own_tables;  // schema and name, for own_tables()
   Command (&explain)(Command statement);
-  // Returns the statement that lets a read see one moment, if the database needs one.
-  Piece<0> lacks_snapshots;
+  // Returns the cure and the reason for each setting of the database that the stores lack.
+  Piece<0> lacks_setting;
 
   // For `drom prove`. An embedded database needs only the first.
   Piece<0> all_columns;   // schema, table, column, type
@@ -72,8 +72,8 @@ struct CatalogSql {
 extern const CatalogSql kSqliteCatalog, kPostgresCatalog, kMysqlCatalog, kSqlserverCatalog;
 Command explain_plainly(Command statement);
 
-// A read that waits for writers can see the later event of a key without the earlier one.
-async<Result<void>> require_snapshots(Database& database);
+// Fails with the cure if the database lacks a setting, such as snapshots for reads.
+async<Result<void>> require_settings(Database& database);
 
 // `owner` is the table that it serves, if any. PostgreSQL's search path can also lead to a table
 // that serves the owner's namesake in another schema, and that one does not count.

@@ -32,7 +32,7 @@ class MysqlDatabase final : public LaneDriver {
     const auto work = [&worker, &text, yields] {
       return run_idle(worker, [&](BlockingSession& session) {
         if (!yields) return session.script(text);
-        return dynamic_cast<MysqlConnection&>(session).script_between(
+        return static_cast<MysqlConnection&>(session).script_between(
             "SET lock_wait_timeout = 1 /*M! - 1 */", text, "SET lock_wait_timeout = DEFAULT");
       });
     };

@@ -69,6 +69,7 @@ const ErrorRule* rule_for(int number) {
       {{8134}, rejected, "22012"},
       {{1946}, rejected, "54000", "the value is too long for an index"},
       {{257}, rejected, kNeedsBytes, "a varbinary column takes bytes, as from :#${bodyAs(byte[])}"},
+      {{4127, 8133}, rejected, kUntypedNull},
       {{334}, rejected, "42000", "beside a trigger, write OUTPUT ... INTO a table variable"},
       {{266, 3902, 3903},
        rejected,
@@ -102,7 +103,7 @@ int number_of(const Diagnostic& one) {
 }
 
 // Without the drivers' "[FreeTDS][SQL Server]", and without values.
-std::string text_of(std::string_view text, int number) {
+std::string server_words(std::string_view text, int number) {
   while (text.starts_with('[')) take_field(text, ']');
   for (const char* const lead : {" The duplicate key value is", " Truncated value:"})
     text = text.substr(0, text.find(lead));
@@ -128,7 +129,7 @@ Error sqlserver_error(const std::vector<Diagnostic>& reported) {
         std::ranges::find_if(reported, [](const auto& one) { return rule_for(number_of(one)); });
   if (cause == reported.end()) cause = reported.begin();
   const int number = number_of(*cause);
-  Error out(ErrorKind::rejected, "SQL Server: " + text_of(cause->text, number));
+  Error out(ErrorKind::rejected, "SQL Server: " + server_words(cause->text, number));
   // 50000 and above are raised by the application, and 20000 and above can be of FreeTDS.
   out.type = number >= 50000 && number != kBabelfishError ? "45000" : cause->state;
   if (cause->number != 0) out.what += " (" + std::to_string(cause->number) + ")";

@@ -21,6 +21,7 @@ Error sqlserver_error(const std::vector<Diagnostic>& reported);
 // The types of a text that a binary column has refused, and of a statement that the driver has ended.
 inline constexpr const char* kNeedsBytes = "42846";
 inline constexpr const char* kInterrupted = "57014";
+inline constexpr const char* kUntypedNull = "42P18";  // all results of a CASE or COALESCE are NULL
 inline constexpr const char* kReadOnlyDatabase = "25006";
 
 }  // namespace drom::sql

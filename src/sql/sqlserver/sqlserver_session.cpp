@@ -141,10 +141,10 @@ Result<Rows> SqlServerSession::run_prepared(const std::string& sql,
   return rows;
 }
 
-Result<Rows> SqlServerSession::execute_as(const Command& command, TextsAs texts) {
+Result<Rows> SqlServerSession::execute_as(const Command& command, TextsAs texts, const char* null) {
   if (find_invalid_utf8(command.sql) != std::string::npos)
     return refused("the statement is not UTF-8", "", "22021");
-  const Result<SqlServerText> text = translate_for_sqlserver(command);
+  const Result<SqlServerText> text = translate_for_sqlserver(command, null);
   if (!text) return text.error();
   std::vector<OdbcParameter> parameters;
   for (const size_t i : text->parameters) {
@@ -165,11 +165,16 @@ Result<Rows> SqlServerSession::execute_as(const Command& command, TextsAs texts)
 
 Result<Rows> SqlServerSession::execute(const Command& command) {
   const bool narrow = command.server_zone && !options_.unicode;
-  Result<Rows> rows = execute_as(command, narrow ? TextsAs::narrowest : TextsAs::unicode);
+  const TextsAs texts = narrow ? TextsAs::narrowest : TextsAs::unicode;
+  Result<Rows> rows = execute_as(command, texts);
+  const auto did_not_compile = [&](const char* type) {
+    return !rows && rows.error().type == type && sql_statements(command.sql).size() == 1 &&
+           run(direct_, std::string(kStateQuery)) && in_transaction() == begun_;
+  };
+  if (did_not_compile(kUntypedNull)) rows = execute_as(command, texts, "CAST(NULL AS nvarchar(1))");
   // A body that can be read is sent as a text, and only the server knows the column's type.
-  if (!rows && rows.error().type == kNeedsBytes && sql_statements(command.sql).size() == 1 &&
-      std::ranges::count_if(command.params, has_readable_bytes) == 1 &&
-      run(direct_, std::string(kStateQuery)) && in_transaction() == begun_)
+  if (did_not_compile(kNeedsBytes) &&
+      std::ranges::count_if(command.params, has_readable_bytes) == 1)
     rows = execute_as(command, TextsAs::received);
   const bool reads = only_reads(command.sql);
   // The statement can have committed before the server saw the request to end it.
@@ -225,7 +230,10 @@ Result<void> SqlServerSession::run_script(const std::string& first, const std::s
 }
 
 Result<void> SqlServerSession::initialize(const std::string& text) {
-  return run_script("EXEC sp_getapplock 'drom_init', 'Exclusive', 'Transaction'\nGO\n", text);
+  return run_script(
+      "DECLARE @got int; EXEC @got = sp_getapplock 'drom_init', 'Exclusive', 'Transaction'; "
+      "IF @got < 0 THROW 51205, 'another process still runs its init', 1\nGO\n",
+      text);
 }
 
 Result<bool> SqlServerSession::server_is_read_only() {

@@ -48,7 +48,7 @@ class SqlServerSession final : public BlockingSession {
   Result<void> set_up();
   Result<void> run_text(const std::string& sql);
   Result<void> run_script(const std::string& first, const std::string& text);
-  Result<Rows> execute_as(const Command& command, TextsAs texts);
+  Result<Rows> execute_as(const Command& command, TextsAs texts, const char* null = "NULL");
   SQLPOINTER query_timeout() const;
   Result<OdbcHandle> make_statement();
   Result<Rows> run_prepared(const std::string& sql, std::vector<OdbcParameter> parameters);

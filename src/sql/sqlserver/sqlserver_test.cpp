@@ -141,7 +141,7 @@ TEST_F(SqlServerTest, TheSettingsOfAStatementEndWithIt) {
 }
 
 async<> write_into(Transaction& transaction, std::string text, std::optional<Result<Rows>>& out) {
-  out = co_await transaction.execute(std::move(text), {});
+  out = co_await transaction.execute(std::move(text), List());
 }
 
 TEST_F(SqlServerTest, ADeadlockIsTransientForOneOfTwo) {

@@ -44,7 +44,7 @@ std::string_view take_token(std::string_view& text) {
 
 }  // namespace
 
-Result<SqlServerText> translate_for_sqlserver(const Command& command) {
+Result<SqlServerText> translate_for_sqlserver(const Command& command, const char* null) {
   SqlServerText out;
   std::map<size_t, size_t> names;
   size_t highest = 0;
@@ -66,7 +66,7 @@ Result<SqlServerText> translate_for_sqlserver(const Command& command) {
     highest = std::max(highest, number == 0 ? SIZE_MAX : number);
     if (highest > command.params.size()) continue;
     if (command.params[number - 1].is_null()) {
-      out.sql += "NULL";
+      out.sql += null;
     } else if (const auto [name, is_new] = names.try_emplace(number, names.size() + 1); is_new) {
       out.sql += '?';
       out.parameters.push_back(number - 1);

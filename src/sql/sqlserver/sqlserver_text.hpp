@@ -21,9 +21,9 @@ struct SqlServerText {
   bool changes_database = false;
 };
 
-// A null is written as NULL, since no type of a parameter suits all columns. A value is sent once;
+// A null is written as `null`, since no type of a parameter suits all columns. A value is sent once;
 // further uses have the name that both drivers give it. kStateQuery follows where that is allowed.
-Result<SqlServerText> translate_for_sqlserver(const Command& command);
+Result<SqlServerText> translate_for_sqlserver(const Command& command, const char* null = "NULL");
 
 // The parts between the lines GO.
 std::vector<std::string> split_batches(std::string_view script);

@@ -69,7 +69,7 @@ constexpr CatalogSql kMysqlCatalog = {
         "SELECT DISTINCT if(table_schema = database(), '', table_schema), table_name FROM "
         "information_schema.columns WHERE (column_name = 'payload_bytes' AND privileges LIKE '%select%') OR table_name = 'drom_lease'",
     .explain = explain_plainly,
-    .lacks_snapshots = "",
+    .lacks_setting = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
         "WHERE table_schema = database() AND (table_schema, table_name) IN (SELECT table_schema, "

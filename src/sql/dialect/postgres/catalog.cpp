@@ -97,7 +97,7 @@ constexpr CatalogSql kPostgresCatalog = {
         "has_table_privilege(c.oid, 'SELECT') AND (left(c.relname, 5) = 'drom_' OR EXISTS (SELECT 1 FROM "
         "pg_attribute WHERE attrelid = c.oid AND attname = 'payload_bytes'))",
     .explain = explain_verbose,
-    .lacks_snapshots = "",
+    .lacks_setting = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
         "WHERE table_schema NOT IN ('pg_catalog', 'information_schema') AND (table_schema, "

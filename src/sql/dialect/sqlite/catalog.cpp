@@ -64,7 +64,7 @@ constexpr CatalogSql kSqliteCatalog = {
     .ignores_case = true,
     .own_tables = "",
     .explain = explain_plainly,
-    .lacks_snapshots = "",
+    .lacks_setting = "",
     .all_columns =
         "SELECT 'main', t.name, (SELECT max(name) FROM pragma_table_info(t.name) WHERE pk > 0 HAVING "
         "count(*) = 1 AND upper(max(type)) = 'INTEGER'), 'rowid' FROM sqlite_master AS t WHERE type = 'table' ORDER BY 2",

@@ -59,16 +59,18 @@ WHERE i.object_id = object_id($1) AND k.key_ordinal > 0 GROUP BY i.name)",
           {std::move(table)}};
 }
 
-// Compiles the statement with nulls, which a count of rows cannot be. A plan would need the grant
-// SHOWPLAN.
+// Compiles the statement with nulls, which neither a count of rows nor all results of a CASE can be.
+// A plan would need the grant SHOWPLAN.
 Command ms_explain(Command statement) {
   for (size_t i = statement.params.size(); i > 0; --i) {
     const std::string mark = "$" + std::to_string(i);
     for (size_t at = statement.sql.find(mark); at != kNone; at = statement.sql.find(mark, at)) {
       const std::string before = ascii_lower(trim(statement.sql.substr(0, at), "( \t\r\n"));
-      const bool counts = is_among(before.substr(before.find_last_of(") \t\r\n") + 1),
-                                   {"top", "offset", "next", "first"});
-      statement.sql.replace(at, mark.size(), counts ? "1" : "NULL");
+      const std::string word = before.substr(before.find_last_of("(),= \t\r\n") + 1);
+      statement.sql.replace(at, mark.size(),
+                            is_among(word, {"top", "offset", "next", "first"}) ? "1"
+                            : is_among(word, {"then", "coalesce", "nullif"})   ? "''"
+                                                                               : "NULL");
     }
   }
   return {"EXEC sp_describe_first_result_set $1", {std::move(statement.sql)}};
@@ -89,9 +91,14 @@ constexpr CatalogSql kSqlserverCatalog = {
         "SELECT DISTINCT CASE WHEN TABLE_SCHEMA = schema_name() THEN '' ELSE TABLE_SCHEMA END, TABLE_NAME "
         "FROM INFORMATION_SCHEMA.COLUMNS WHERE COLUMN_NAME = 'payload_bytes' OR TABLE_NAME = 'drom_lease'",
     .explain = ms_explain,
-    .lacks_snapshots =
+    // Babelfish has OPENJSON at its level 120.
+    .lacks_setting =
         "SELECT concat('ALTER DATABASE ', quotename(name), ' SET READ_COMMITTED_SNAPSHOT ON WITH ROLLBACK "
-        "IMMEDIATE;') FROM sys.databases WHERE name = db_name() AND is_read_committed_snapshot_on = 0",
+        "IMMEDIATE; -- it ends the other sessions'), 'its reads see no snapshot, so events could overtake each other' "
+        "FROM sys.databases WHERE name = db_name() AND is_read_committed_snapshot_on = 0 UNION ALL SELECT "
+        "concat('ALTER DATABASE ', quotename(name), ' SET COMPATIBILITY_LEVEL = 130;'), 'its compatibility level "
+        "has no OPENJSON' FROM sys.databases WHERE name = db_name() AND compatibility_level < 130 AND @@VERSION NOT "
+        "LIKE 'Babelfish%'",
     .all_columns =
         "SELECT c.TABLE_SCHEMA, c.TABLE_NAME, c.COLUMN_NAME, CASE WHEN c.DATA_TYPE LIKE '%datetime%' THEN "
         "'datetime' WHEN c.DATA_TYPE = 'timestamp' OR columnproperty(object_id(concat(quotename(c.TABLE_SCHEMA), "

@@ -86,6 +86,12 @@ class FreeTds(unittest.TestCase):
             log = self.log_of(on, tuple(f"SELECT fails_{number}" for number in kinds))
         self.assertEqual({number: kind for kind, number in re.findall(r"failed with (\w+): .*\((\d+)\)", log)}, kinds, log)
 
+    def test_nulls_get_a_type_if_the_server_asks_for_one(self) -> None:
+        with server() as on:
+            on.answers["coalesce(NULL, NULL)"] = error(4127)
+            self.assertNotIn("failed with", self.log_of(on, ("SELECT coalesce(:#${null}, :#${null})",)))
+            self.assertIn("coalesce(CAST(NULL AS nvarchar(1)), CAST(", "".join(on.batches))
+
     def test_a_refused_login_is_denied(self) -> None:
         with server() as on:
             on.answers["fails"] = error(40613)

@@ -244,7 +244,7 @@ END;
     // Only a lock hint could tell of open writers, so no read jumps over blocked rows.
     .writers = "",
     .lock_range = "",
-    // Without VIEW SERVER STATE it finds none.
+    // It needs VIEW SERVER STATE.
     .lock_holder =
         R"(SELECT TOP (1) r.blocking_session_id, r.wait_time, 'blocking', left(coalesce(b.text, ''), 200)
 FROM sys.dm_exec_requests AS r CROSS APPLY sys.dm_exec_sql_text(r.sql_handle) AS a
