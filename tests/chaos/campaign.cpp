@@ -48,6 +48,7 @@ class Campaign {
 
  private:
   bool on_server() const { return options_.place.on_server(); }
+  milliseconds paced(milliseconds time) const { return options_.place.pace * time; }
   uint64_t dice(uint64_t sides) { return roll(dice_, sides); }
   void prepare();
   WriterOptions writer_options();
@@ -58,6 +59,11 @@ class Campaign {
   void reap(Slot& slot);
   void strike(Slot& slot);
   void kill(Slot& slot);
+  void count_kill(const std::string& point) {
+    ++report_.kills;
+    ++report_.kills_at[point];
+    kills_ns_.push_back(now_ns());
+  }
   void pause(Slot& slot);
   std::optional<int> told_to_end(Slot& slot) {
     return Engines::ended(slot, [this] {  // the broker may be away, as long as its fault lasts
@@ -73,7 +79,7 @@ class Campaign {
     sleep_for(milliseconds(10));
     look_after();
   }
-  milliseconds drain_limit() const { return options_.broker ? kDrainLimitBroker : kDrainLimit; }
+  milliseconds drain_limit() const { return paced(broker_ ? kDrainLimitBroker : kDrainLimit); }
   void heal();
   void settle();
   void stop_engines();
@@ -107,8 +113,9 @@ class Campaign {
 Campaign::Campaign(const CampaignOptions& options)
     : options_(options),
       dice_(options.seed),
+      stalls_(options.place.pace),
       plans_(on_server(), options.broker != nullptr),
-      sink_(options.seed + 5) {
+      sink_(options.seed + 5, options.place.pace) {
   report_.name = options.name;
 }
 
@@ -118,6 +125,7 @@ WriterOptions Campaign::writer_options() {
   out.engines = engines_->ports();
   out.open_store = [this] { return open_store(options_.place); };
   out.seed = options_.seed;
+  out.pace = options_.place.pace;
   if (options_.broker) {
     out.poison_percent = 0;
     out.pause *= 5;  // as the kills are that much further apart
@@ -136,8 +144,8 @@ void Campaign::prepare() {
   engine.folder = options_.folder;
   engine.threads = options_.place.threads;
   engine.routes = options_.folder + "/routes.yaml";
-  std::ofstream(engine.routes) << route_file(options_.place, options_.broker);
-  engine.planted = options_.planted;
+  std::ofstream(engine.routes) << route_file(options_.place, options_.broker, options_.planted);
+  engine.planted = options_.planted && !on_server();
   engine.defines = {"sink=" + std::to_string(sink_.port())};
   database_ = std::make_unique<DatabaseFaults>(on_server() ? options_.place.server_port() : 0,
                                                options_.server, options_.disk, faults_);
@@ -166,9 +174,7 @@ void Campaign::reap(Slot& slot) {
   const std::optional<int> status = slot.child.ended();
   if (!status) return;
   if (WIFSIGNALED(*status) && WTERMSIG(*status) == SIGKILL && !slot.point.empty()) {
-    ++report_.kills;
-    ++report_.kills_at[slot.point];
-    kills_ns_.push_back(now_ns());
+    count_kill(slot.point);
   } else if ((on_server() || database_->disk_full()) && WIFEXITED(*status) &&
              WEXITSTATUS(*status) == 1 && slot.started_ns < whole_ns_) {
     // An engine that cannot use its database does not start; whoever supervises it tries again.
@@ -204,7 +210,7 @@ void Campaign::count() {
   const Progress before = std::exchange(progress_, store_->progress());
   if (before.known && progress_.sent > before.sent) delivered_ns_ = asked;
   if (healed_) stalls_.ended(asked);
-  count_ns_ = in(kCountEvery);
+  count_ns_ = in(paced(kCountEvery));
   // Failpoints of the write route need requests.
   const bool behind = progress_.due > kBacklogMax;
   writers_->throttle(behind, (behind && healed_) || (broker_ && broker_->gone()));
@@ -214,55 +220,47 @@ void Campaign::kill(Slot& slot) {
   faults_.begin(kKill);
   slot.child.end();
   faults_.end(kKill);
-  ++report_.kills;
-  ++report_.kills_at["any moment"];
-  kills_ns_.push_back(now_ns());
+  count_kill("any moment");
   start(slot, true);
 }
 
 void Campaign::pause(Slot& slot) {
   faults_.begin(kPause);
   slot.child.signal(SIGSTOP);
-  slot.resume_ns = in(2 * kLease);
+  slot.resume_ns = in(paced(2 * kLease));
 }
 
 void Campaign::strike(Slot& slot) {
   if (slot.resume_ns != 0) return;
   // On a busy machine every kill would else hit an engine that is still starting.
   const size_t starts = slot.starts;
-  const int64_t limit = dice(5) == 0 ? 0 : in(kStartWait);
+  const int64_t limit = dice(5) == 0 ? 0 : in(paced(kStartWait));
   while (!slot.serves && slot.starts == starts && now_ns() < limit) wait_a_little();
   if (slot.starts != starts) return;
   if (slot.point == "lease.lost") {
     // It can only lose its lease while it does not run; it dies when it notices.
-    if (slot.child.running() && now_ns() - slot.started_ns > ns(milliseconds(400))) {
+    if (slot.child.running() && now_ns() - slot.started_ns > ns(paced(milliseconds(400)))) {
       pause(slot);
       slot.started_ns = slot.resume_ns;
     }
-    if (now_ns() - slot.started_ns > ns(milliseconds(1500))) kill(slot);
+    if (now_ns() - slot.started_ns > ns(paced(milliseconds(1500)))) kill(slot);
     return;
   }
   if (slot.point == "shutdown.drain") {
     // Give it a moment to start; a SIGTERM before that ends it without a drain.
     if (now_ns() - slot.started_ns < ns(milliseconds(100))) return;
     slot.child.signal(SIGTERM);
-    const int64_t until = in(milliseconds(1000));
+    const int64_t until = in(paced(milliseconds(1000)));
     while (slot.starts == starts && now_ns() < until) {
       const std::optional<int> status = slot.child.wait(milliseconds(1000));
-      if (status && WIFSIGNALED(*status)) {
-        ++report_.kills;
-        ++report_.kills_at[slot.point];
-        kills_ns_.push_back(now_ns());
-        start(slot, true);
-      } else if (status) {
-        start(slot, true);
-      }
+      if (status && WIFSIGNALED(*status)) count_kill(slot.point);
+      if (status) start(slot, true);
     }
     if (slot.starts == starts) kill(slot);
     return;
   }
   if (!slot.point.empty()) {
-    const int64_t until = slot.started_ns + ns(kOwnDeath);
+    const int64_t until = slot.started_ns + ns(paced(kOwnDeath));
     while (slot.starts == starts && now_ns() < until) wait_a_little();
     if (slot.starts != starts) return;
   }
@@ -311,7 +309,7 @@ void Campaign::disturb() {
   if (choice < 25) {
     if (slot.resume_ns != 0 || !slot.child.running()) return;
     pause(slot);
-  } else if (choice < 40) {
+  } else if (choice < 40 && options_.place.can_end_sessions()) {
     if (end_sessions(options_.place, 1 + static_cast<int>(dice(4))))
       faults_.add("backends terminated");
   } else if (choice < 55) {
@@ -340,11 +338,11 @@ void Campaign::round(size_t kills) {
   writers_->start();
   for (const auto& slot : engines_->slots())
     if (!slot->child.running()) start(*slot, true);
-  const milliseconds time_max(10'000 + 3000 * static_cast<int64_t>(kills));
+  const milliseconds time_max = paced(milliseconds(10'000 + 3000 * static_cast<int64_t>(kills)));
   int64_t limit = in(time_max);
   int64_t broker_limit = 0;  // until then, the time counts from its return
   while (report_.kills < first + kills) {
-    for (const int64_t until = in(milliseconds(1 + dice(pause_max))); now_ns() < until;)
+    for (const int64_t until = in(paced(milliseconds(1 + dice(pause_max)))); now_ns() < until;)
       wait_a_little();
     if (!crashed && report_.kills >= crash_at) {
       crashed = true;
@@ -392,12 +390,12 @@ void Campaign::heal() {
 // Work without faults, in which nothing excuses a second delivery. Then faults that the relays
 // live long enough to see the end of: whichever leads loses its lease, the broker outlasts them.
 void Campaign::calm() {
-  const int64_t lapsed = in(kLease);  // the leases of the engines that were killed last
+  const int64_t lapsed = in(paced(kLease));  // the leases of the engines that were killed last
   count();
   const int64_t sent = progress_.sent;
   const int64_t limit = in(drain_limit());
   while ((progress_.sent <= sent || now_ns() < lapsed) && now_ns() < limit) wait_a_little();
-  for (const int64_t until = in(kCalm); now_ns() < until;) wait_a_little();
+  for (const int64_t until = in(paced(kCalm)); now_ns() < until;) wait_a_little();
   if (on_server()) {
     for (const auto& slot : engines_->slots()) {
       pause(*slot);
@@ -472,7 +470,7 @@ void Campaign::judge() {
   for (const auto& stalls : {stalls_.all(), writers_->stalls()})
     history.faults.insert(history.faults.end(), stalls.begin(), stalls.end());
   report_.lapses = state.lapses.size();
-  add_lapses(std::move(state.lapses), failpoints.leases_lost_ns, history);
+  add_lapses(std::move(state.lapses), failpoints.leases_lost_ns, paced(kLease), history);
   if (on_server() && report_.lapses == 0)
     problem("the database has recorded no lapse, although the relays were paused");
   report_.replays = writers_->replays();

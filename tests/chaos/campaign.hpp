@@ -26,7 +26,7 @@ struct CampaignOptions {
   DatabaseServer* server = nullptr;  // ours, may be crashed
   Broker* broker = nullptr;          // between relays and consumer, may be killed
   const SmallDisk* disk = nullptr;   // holds the database, may be filled
-  bool planted = false;              // SQLite answers before the shared commit
+  bool planted = false;              // engines answer before the commit
   bool verbose = false;
 };
 

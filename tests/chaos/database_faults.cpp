@@ -9,6 +9,8 @@ namespace {
 
 constexpr const char* kNetwork = "network: ";
 constexpr const char* kDiskFull = "disk full";
+// SQL Server's reply does not name the statement, and its requests are in UTF-16.
+constexpr std::string_view kTdsCommit("C\0O\0M\0M\0I\0T\0 \0T", 15);
 
 }  // namespace
 
@@ -41,6 +43,7 @@ void DatabaseFaults::disturb_network(uint64_t& dice) {
     heal_ns_ = in(milliseconds(50 + roll(dice, 250)));
   } else if (choice < std::size(kProxyFaults) + 3) {
     proxy_->cut_reply_at("COMMIT");
+    proxy_->cut_reply_to(std::string(kTdsCommit));
     log_.add(std::string(kNetwork) + "reply to COMMIT cut");
   } else {
     proxy_->cut_reply_after(roll(dice, 400));

@@ -51,7 +51,8 @@ void Engines::start(Slot& slot, const std::string& point, const std::string& pla
   child.environment = {"DROM_FAILPOINTS=lease.lost=delay:0;commit.shared=delay:0;" +
                            std::string(options_.planted ? kPlantedBug : "") + plan,
                        "DROM_FAILPOINTS_SEED=" + std::to_string(seed),
-                       "DROM_FAILPOINTS_LOG=" + failpoint_log()};
+                       "DROM_FAILPOINTS_LOG=" + failpoint_log(),
+                       "FREETDSCONF="};  // ours names a descriptor of this process
   child.log = options_.folder + "/engine-" + std::to_string(slot.number) + ".log";
   slot.child.start(child);
   ++slot.starts;

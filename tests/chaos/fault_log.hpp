@@ -48,23 +48,23 @@ class FaultLog {
   std::vector<Fault> faults_;
 };
 
-inline constexpr milliseconds kLease{500};  // of the engines' relays
+inline constexpr milliseconds kLease{500};  // of the engines' relays, at pace 1
 inline constexpr const char* kLapse = "lease lapsed";
 
 // A fault that nobody has planned: the database took long, as on a busy machine. Then a relay may
 // lose its lease to another, within the time of the lease.
 class StallLog {
  public:
+  explicit StallLog(int pace) : lease_ns_(std::chrono::nanoseconds(pace * kLease).count()) {}
   // A transaction or query that was begun then has ended.
   void ended(int64_t begun_ns) {
-    constexpr std::chrono::nanoseconds kLong = kLease / 10;
-    constexpr std::chrono::nanoseconds kFelt = kLease;
     const int64_t now = now_ns();
-    if (now - begun_ns > kLong.count()) stalls_.push_back({"stall", begun_ns, now + kFelt.count()});
+    if (now - begun_ns > lease_ns_ / 10) stalls_.push_back({"stall", begun_ns, now + lease_ns_});
   }
   const std::vector<Fault>& all() const { return stalls_; }
 
  private:
+  int64_t lease_ns_;
   std::vector<Fault> stalls_;
 };
 

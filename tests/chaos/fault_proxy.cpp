@@ -102,13 +102,25 @@ struct FaultProxy::State {
         pump.begin = 0;
         pump.end = got;
         if (pump.reply && self->cut(pump)) return;
+        if (!pump.reply) self->note_request({pump.data.data(), got});
         self->pass_on(pump);
       });
+    }
+
+    void note_request(std::string_view request) {
+      if (state.cut_request.empty() || request.find(state.cut_request) == std::string::npos) return;
+      state.cut_request.clear();
+      doomed = true;
     }
 
     // True: the connection has ended.
     bool cut(Pump& pump) {
       const size_t size = pump.end - pump.begin;
+      if (doomed) {
+        ++state.cuts;
+        end(true);
+        return true;
+      }
       if (!state.cut_text.empty()) {
         const std::string text = pump.tail + std::string(pump.data.data() + pump.begin, size);
         if (text.find(state.cut_text) != std::string::npos) {
@@ -193,6 +205,7 @@ struct FaultProxy::State {
     Pump up;
     Pump down;
     bool ended = false;
+    bool doomed = false;  // its next reply is cut
   };
 
   State(uint16_t upstream_port, uint16_t own_port) : upstream(upstream_port), acceptor(io) {
@@ -250,6 +263,7 @@ struct FaultProxy::State {
   std::set<std::shared_ptr<Link>> links;
   ProxyFault fault;
   std::string cut_text;
+  std::string cut_request;
   bool cut_armed = false;
   size_t cut_bytes = 0;
   std::atomic<uint64_t> cuts{0};
@@ -292,6 +306,10 @@ void FaultProxy::cut_reply_after(size_t bytes) {
 
 void FaultProxy::cut_reply_at(std::string text) {
   state_->run([this, &text] { state_->cut_text = std::move(text); });
+}
+
+void FaultProxy::cut_reply_to(std::string text) {
+  state_->run([this, &text] { state_->cut_request = std::move(text); });
 }
 
 const char* to_string(ProxyMode mode) {

@@ -54,6 +54,8 @@ class FaultProxy {
   // The next answer that contains `text` is not passed on; its connection is reset. So
   // "COMMIT" leaves a PostgreSQL client with a commit of unknown result.
   void cut_reply_at(std::string text);
+  // The same for the answer to the next request that contains `text` in one segment.
+  void cut_reply_to(std::string text);
   // How often a reply has been cut.
   uint64_t cuts() const;
   uint64_t connections() const;

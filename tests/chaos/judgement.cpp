@@ -85,7 +85,7 @@ History take_shaky(History& all, std::vector<Truth> truth) {
 }  // namespace
 
 void add_lapses(std::vector<Fault> recorded, const std::vector<int64_t>& noticed_ns,
-                History& history) {
+                milliseconds lease, History& history) {
   using std::chrono::nanoseconds;
   const int64_t ahead =
       nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count() - now_ns();
@@ -93,7 +93,7 @@ void add_lapses(std::vector<Fault> recorded, const std::vector<int64_t>& noticed
     lapse.at_ns -= ahead;
     lapse.until_ns -= ahead;
   }
-  for (Fault& lapse : lease_lapses(std::move(recorded), noticed_ns, nanoseconds(kLease).count()))
+  for (Fault& lapse : lease_lapses(std::move(recorded), noticed_ns, nanoseconds(lease).count()))
     history.faults.push_back(std::move(lapse));
 }
 

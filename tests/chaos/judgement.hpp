@@ -8,7 +8,7 @@ namespace drom::chaos {
 
 // Adds the lapses that a database has recorded, by its wall clock, to the faults of `history`.
 void add_lapses(std::vector<Fault> recorded, const std::vector<int64_t>& noticed_ns,
-                History& history);
+                milliseconds lease, History& history);
 
 // Judges all deliveries, those of the sends that transactions of engines have kept and those to a
 // second subscriber apart, and writes the logs to `folder`. `state` without its events and effects,

@@ -18,12 +18,19 @@
 #ifdef DROM_MYSQL
 #include "chaos/mariadb_server.hpp"
 #endif
+#include "generated/sqlserver.hpp"
 #include "rt/failpoint_plan.hpp"
+#ifdef DROM_SQLSERVER
+#include "support/bare_odbc.hpp"
+#endif
 
 namespace drom::chaos {
 namespace {
 
 namespace fs = std::filesystem;
+
+// Babelfish is slow to parse a statement that is new to a session, as all are after a kill.
+constexpr int kSqlserverPace = 4;
 
 int engine(int argc, char** argv) {
   jump_on_sigusr1();
@@ -43,6 +50,7 @@ struct Options {
   std::string conninfo;
   size_t round = 100;
   size_t threads = 1;
+  int pace = 0;
   std::string mode = "claim";
   std::string sink = "http";
   bool plant = false;
@@ -67,7 +75,34 @@ std::unique_ptr<Broker> open_broker(const std::string& sink) {
   throw std::runtime_error("this build has no " + sink);
 }
 
+#ifdef DROM_SQLSERVER
+CampaignReport run_on_sqlserver(const std::string& server, CampaignOptions campaign) {
+  Place& place = campaign.place;
+  if (place.mode != "claim" && place.mode != "guid")
+    throw std::runtime_error("on SQL Server, --mode is claim or guid");
+  sql::SqlServerOptions read;
+  if (const Result<void> done = sql::read_sqlserver_url(server, read); !done)
+    throw std::runtime_error(done.error().message());
+  const sql::ServerAddress& address = read.hosts.front();
+  if (address.host != "localhost" && address.host != "127.0.0.1")
+    throw std::runtime_error("the fault proxy reaches only a SQL Server on 127.0.0.1");
+  const testing::BareOdbcDatabase database(server, "drom_chaos_");
+  place.database = Database::sqlserver;
+  place.conninfo = database.url();
+  place.dbname = database.name();
+  place.port = address.port == 0 ? 1433 : address.port;
+  campaign.name = place.mode == "claim" ? "sqlserver" : "sqlserver-" + place.mode;
+  if (campaign.broker) campaign.name += "-" + campaign.broker->name();
+  return run_campaign(campaign);
+}
+#endif
+
 int run(const Options& options) {
+  const char* const sqlserver_url = std::getenv("DROM_TEST_SQLSERVER");
+  if (options.store == "sqlserver" && !sqlserver_url) {
+    std::puts("drom-chaos: skipped, because DROM_TEST_SQLSERVER is not set");
+    return 77;
+  }
   const std::string folder = make_folder();
   std::vector<CampaignReport> reports;
   std::vector<std::string> not_run;
@@ -77,6 +112,9 @@ int run(const Options& options) {
   common.program = fs::read_symlink("/proc/self/exe");
   common.round = options.round;
   common.place.threads = options.threads;
+  common.place.pace = options.pace > 0               ? options.pace
+                      : options.store == "sqlserver" ? kSqlserverPace
+                                                     : 1;
   common.verbose = options.verbose;
   const std::unique_ptr<Broker> broker = open_broker(options.sink);
   common.broker = broker.get();
@@ -127,6 +165,18 @@ int run(const Options& options) {
     own.stop();
   }
 #endif
+#ifdef DROM_SQLSERVER
+  if (options.store == "sqlserver") {
+    CampaignOptions sqlserver = common;
+    sqlserver.place.mode = options.mode;
+    sqlserver.planted = options.plant;
+    sqlserver.folder = folder + "/sqlserver";
+    sqlserver.kills = options.kills;
+    sqlserver.seed = options.seed;
+    not_run.emplace_back("database crash and full disk: the SQL Server is not ours");
+    reports.push_back(run_on_sqlserver(sqlserver_url, sqlserver));
+  }
+#endif
   if (both || options.store == "sqlite") {
     CampaignOptions sqlite = common;
     sqlite.place.database = Database::sqlite;
@@ -143,6 +193,7 @@ int run(const Options& options) {
       not_run.emplace_back("full disk of SQLite: a small one cannot be mounted here");
     if (sqlite.kills > 0) reports.push_back(run_campaign(sqlite));
   }
+  if (reports.empty() && !both) throw std::runtime_error("no campaign has run on " + options.store);
   bool clean = print_report(options.seed, reports, not_run, options.report);
   if (options.plant) {
     clean = !reports.empty() && reports.back().verdict.vanished > 0;
@@ -170,14 +221,15 @@ int main(int argc, char** argv) {
       ->envname("DROM_CHAOS_TIMES")
       ->check(CLI::Range(1, 1000));
   app.add_option("--seed", options.seed, "Of all choices; 0 takes one by the clock");
-  app.add_option("--store", options.store,
-                 "postgres, mariadb, sqlite, or both: PostgreSQL and SQLite")
-      ->check(CLI::IsMember({"postgres", "mariadb", "sqlite", "both"}))
+  app.add_option(
+         "--store", options.store,
+         "postgres, mariadb, sqlserver (DROM_TEST_SQLSERVER), sqlite, or both: PostgreSQL and SQLite")
+      ->check(CLI::IsMember({"postgres", "mariadb", "sqlserver", "sqlite", "both"}))
       ->capture_default_str();
   app.add_option(
          "--mode", options.mode,
          "Of the outbox on PostgreSQL; tableless: cdc, events without rows; subscribers: two of "
-         "them, one often down; guid: a mapped table without a counter")
+         "them, one often down; guid: a mapped table without a counter, also on SQL Server")
       ->check(CLI::IsMember({"claim", "log", "cdc", "tableless", "subscribers", "guid"}))
       ->capture_default_str();
   app.add_option("--sink", options.sink,
@@ -186,11 +238,16 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--round", options.round, "Kills between two drains")->capture_default_str();
   app.add_option("--threads", options.threads, "Of each engine")->capture_default_str();
+  app.add_option("--pace", options.pace,
+                 "Multiplies leases, timeouts and the time between kills; without it " +
+                     std::to_string(drom::chaos::kSqlserverPace) + " on SQL Server, else 1")
+      ->check(CLI::Range(1, 100));
   app.add_option("--report", options.report, "Also writes the report to this file (Markdown)");
   app.add_option("--postgres", options.conninfo,
                  "An empty database to use (libpq keywords) instead of a server of our own");
-  app.add_flag("--plant", options.plant,
-               "SQLite answers before its shared commit; exit 0 only if the checker finds that");
+  app.add_flag(
+      "--plant", options.plant,
+      "Engines on SQLite or SQL Server answer before the commit; exit 0 only if the checker finds that");
   app.add_flag("--keep", options.keep, "Keeps logs and history");
   app.add_flag("--verbose", options.verbose, "Tells how it goes");
   CLI11_PARSE(app, argc, argv);

@@ -1,11 +1,13 @@
 #include "chaos/place.hpp"
 
+#include "generated/sqlserver.hpp"
+
 namespace drom::chaos {
 namespace {
 
 constexpr const char* kServerOptions =
-    "port: \"{{dbport}}\", poolSize: 8, connectTimeout: 1s, statementTimeout: 2s, "
-    "acquireTimeout: 2s, outbox: sends }";
+    "port: \"{{dbport}}\", poolSize: 8, connectTimeout: {connect}, statementTimeout: {patience}, "
+    "acquireTimeout: {patience}, outbox: sends }";
 
 }  // namespace
 
@@ -17,6 +19,9 @@ uint16_t Place::server_port() const {
 std::unique_ptr<Store> open_store(const Place& place) {
 #ifdef DROM_MYSQL
   if (place.database == Database::mariadb) return open_mariadb(place.port);
+#endif
+#ifdef DROM_SQLSERVER
+  if (place.database == Database::sqlserver) return open_sqlserver(place.conninfo, place.mode);
 #endif
   if (place.database == Database::postgres) return open_postgres(place.conninfo, place.mode);
   return open_sqlite(place.file);
@@ -35,6 +40,10 @@ std::pair<std::string, std::string> data_source(const Place& place) {
       return {"drom.mysql",
               std::string("{ url: \"mysql://engine@127.0.0.1/chaos\", sslmode: disable, ") +
                   kServerOptions};
+    case Database::sqlserver:  // the same; the password stays out of the file
+      return {"drom.sqlserver",
+              "{ url: \"{{env:DROM_TEST_SQLSERVER}}\", host: 127.0.0.1, dbname: " + place.dbname +
+                  ", sslmode: disable, " + kServerOptions};
     case Database::postgres:
       return {"drom.postgres",
               "{ url: \"" + place.conninfo + " application_name=engine\", " + kServerOptions};

@@ -9,17 +9,21 @@
 
 namespace drom::chaos {
 
-enum class Database : uint8_t { postgres, mariadb, sqlite };
+enum class Database : uint8_t { postgres, mariadb, sqlserver, sqlite };
 
 struct Place {
   Database database = Database::sqlite;
-  std::string conninfo;        // postgres
-  std::string mode = "claim";  // of the outbox on PostgreSQL
-  uint16_t port = 0;           // mariadb
+  std::string conninfo;        // postgres; sqlserver: a URL
+  std::string dbname;          // sqlserver
+  std::string mode = "claim";  // of the outbox on PostgreSQL and SQL Server
+  uint16_t port = 0;           // mariadb, sqlserver
   std::string file;            // sqlite
   size_t threads = 1;          // of each engine; they divide its pool
+  int pace = 1;                // multiplies leases, timeouts and the time between kills
 
   bool on_server() const { return database != Database::sqlite; }
+  // A SQL Server is not ours, and gives the number of an ended session to other clients.
+  bool can_end_sessions() const { return database != Database::sqlserver; }
   uint16_t server_port() const;
 };
 

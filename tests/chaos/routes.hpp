@@ -10,6 +10,6 @@
 namespace drom::chaos {
 
 // With a broker, the relay delivers to it and the consumer takes from it.
-std::string route_file(const Place& place, const Broker* broker);
+std::string route_file(const Place& place, const Broker* broker, bool planted);
 
 }  // namespace drom::chaos

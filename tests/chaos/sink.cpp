@@ -18,7 +18,7 @@ std::string member_text(const Object& object, std::string_view name) {
 
 }  // namespace
 
-Sink::Sink(uint64_t seed) : dice_(seed) {
+Sink::Sink(uint64_t seed, int pace) : pace_(pace), dice_(seed) {
   listener_ = Socket::listen(port_);
   thread_ = std::thread([this] { serve(); });
 }
@@ -119,7 +119,7 @@ bool Sink::take(Session& session, const Socket::Message& request) {
   ++accepted_;
   switch (how) {
     case Manner::silence: {
-      const int64_t until = now_ns() + std::chrono::nanoseconds(kSilence).count();
+      const int64_t until = now_ns() + std::chrono::nanoseconds(pace_ * kSilence).count();
       while (!stopping_ && now_ns() < until) sleep_for(milliseconds(10));
       return false;
     }

@@ -21,7 +21,7 @@ constexpr const char* kDeliver = "POST /deliver";
 
 class Sink {
  public:
-  explicit Sink(uint64_t seed);
+  Sink(uint64_t seed, int pace);  // see Place
   ~Sink();
 
   uint16_t port() const { return port_; }
@@ -45,6 +45,7 @@ class Sink {
   bool take(Session& session, const Socket::Message& request);
   Manner manner();
 
+  int pace_;
   Socket listener_;
   uint16_t port_ = 0;
   std::atomic<unsigned> trouble_{0};

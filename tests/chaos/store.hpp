@@ -78,4 +78,6 @@ std::unique_ptr<Store> open_mariadb(uint16_t port);
 bool kill_sessions(uint16_t port, int count);
 #endif
 
+std::unique_ptr<Store> open_sqlserver(const std::string& url, const std::string& mode);
+
 }  // namespace drom::chaos

@@ -22,7 +22,7 @@ std::string pad(uint64_t& dice) {
 }  // namespace
 
 Writers::Writers(WriterOptions options, const Sink& sink)
-    : options_(std::move(options)), sink_(sink) {}
+    : options_(std::move(options)), sink_(sink), stalls_(options_.pace) {}
 
 void Writers::start() {
   stopping_ = false;
@@ -45,7 +45,7 @@ uint16_t Writers::some_engine(uint64_t& dice) const {
 
 void Writers::pause(uint64_t& dice, bool throttled) const {
   const milliseconds time(roll(dice, 2 * static_cast<uint64_t>(options_.pause.count()) + 1));
-  sleep_for(throttled ? 10 * time : time);
+  sleep_for(options_.pace * (throttled ? 10 * time : time));
 }
 
 NewTransaction Writers::make(uint64_t& dice, const std::string& tx, bool direct) const {
@@ -86,7 +86,8 @@ void Writers::write(size_t number, bool direct) {
 }
 
 Intent::Outcome Writers::through_engine(const NewTransaction& t, uint16_t port) const {
-  const int status = http_post(port, "/write", payload(t, t.events.front()), kPatience);
+  const int status =
+      http_post(port, "/write", payload(t, t.events.front()), options_.pace * kPatience);
   if (status >= 200 && status < 300) return Intent::Outcome::ok;
   if (status == 0) return Intent::Outcome::fail;
   if (t.roll_back && status == 400) return Intent::Outcome::fail;
@@ -116,8 +117,8 @@ void Writers::replay() {
       const uint16_t second = some_engine(dice);
       std::thread twin;
       if (roll(dice, 3) == 0)
-        twin = std::thread([&] { http_post(second, "/apply", body, kPatience); });
-      if (http_post(first, "/apply", body, kPatience) > 0) ++replays_;
+        twin = std::thread([&] { http_post(second, "/apply", body, options_.pace * kPatience); });
+      if (http_post(first, "/apply", body, options_.pace * kPatience) > 0) ++replays_;
       if (twin.joinable()) twin.join();
     }
     pause(dice, engine_throttled_);
