@@ -1,6 +1,6 @@
 // How fast a relay drains a backlog of 500,000 rows with 10,000 keys, in the order of the keys,
 // into a step that only counts, against a bare loop of the very same claims and marks. Promises: 70
-// % of the bare loop on PostgreSQL, 60 % on MariaDB and SQLite.
+// % of the bare loop on PostgreSQL, 60 % on MariaDB, SQL Server and SQLite.
 #include <numeric>
 
 #include "bare/stores.hpp"
@@ -28,7 +28,8 @@ void own_all(BareDatabase& db) {
 double drain_bare(BareDatabase& db, size_t rows) {
   const outbox::Statements sql =
       outbox::make_statements(db.dialect(), kTable, outbox::SentPolicy::mark);
-  const bool together = db.dialect() != sql::Dialect::mysql;
+  const bool together =
+      db.dialect() != sql::Dialect::mysql && db.dialect() != sql::Dialect::sqlserver;
   const std::string none = sql::id_list(db.dialect(), {});
   std::vector<int64_t> buckets(64);
   std::iota(buckets.begin(), buckets.end(), 0);
@@ -103,7 +104,8 @@ bool bench(const StorePlace& place) {
 }  // namespace drom::bench
 
 int main() {
-  const drom::bench::Stores stores;
+  drom::bench::Stores stores;
+  stores.add_sqlserver();
   bool kept = true;
   for (const auto& place : stores.all()) kept = drom::bench::bench(place) && kept;
   return kept ? 0 : 1;

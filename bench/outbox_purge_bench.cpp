@@ -20,7 +20,8 @@ void age(BareDatabase& db) {
   switch (db.dialect()) {
     case sql::Dialect::sqlite: past = "'2020-01-01T00:00:00.000Z'"; break;
     case sql::Dialect::postgres: past = "'2020-01-01 00:00:00+00'"; break;
-    case sql::Dialect::mysql: past = "'2020-01-01 00:00:00'"; break;
+    case sql::Dialect::mysql:
+    case sql::Dialect::sqlserver: past = "'2020-01-01 00:00:00'"; break;
   }
   db.script("UPDATE " + kTable + " SET status = 'sent', sent_at = " + past);
   if (db.dialect() == sql::Dialect::sqlite) db.script("PRAGMA wal_checkpoint(TRUNCATE)");

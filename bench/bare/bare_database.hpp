@@ -37,6 +37,7 @@ class BareDatabase {
 std::unique_ptr<BareDatabase> open_bare_sqlite(const std::string& file);
 std::unique_ptr<BareDatabase> open_bare_postgres(const std::string& conninfo);
 std::unique_ptr<BareDatabase> open_bare_mysql(const std::string& url);
+std::unique_ptr<BareDatabase> open_bare_sqlserver(const std::string& url);
 
 // Ends the program with what went wrong unless `ok`.
 void check(bool ok, const std::string& what, const std::string& detail = "");

@@ -6,7 +6,11 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "generated/sqlserver.hpp"
 #include "outbox/table/sql.hpp"
+#ifdef DROM_SQLSERVER
+#include "support/bare_odbc.hpp"
+#endif
 
 namespace drom::bench {
 namespace {
@@ -57,8 +61,21 @@ Stores::~Stores() {
   std::filesystem::remove_all(folder_, ignored);
 }
 
+void Stores::add_sqlserver() {
+#ifdef DROM_SQLSERVER
+  if (const std::string server = environment("DROM_TEST_SQLSERVER", ""); !server.empty()) {
+    const auto own = std::make_shared<testing::BareOdbcDatabase>(server, "drom_bench_");
+    // Without TLS, as on MariaDB.
+    const std::string url = own->url() + "&sslmode=disable";
+    return add({"SQLServer", "drom.sqlserver", "url", url,
+                [own, url] { return open_bare_sqlserver(url); }});
+  }
+#endif
+  std::puts("SQL Server is skipped: it needs DROM_TEST_SQLSERVER");
+}
+
 void Stores::add(StorePlace place) {
-  std::string wanted = environment("DROM_BENCH_STORES", "sqlite postgresql mariadb");
+  std::string wanted = environment("DROM_BENCH_STORES", "sqlite postgresql mariadb sqlserver");
   std::string name = place.name;
   for (std::string* text : {&wanted, &name})
     std::ranges::transform(*text, text->begin(), [](unsigned char c) { return std::tolower(c); });
@@ -105,7 +122,7 @@ void fill_outbox(BareDatabase& db, const std::string& table, size_t rows) {
   const std::string values = ", 'order.created', '" + std::string(kPayload, 'x') +
                              "', '{\"content-type\":\"application/json\"}'";
   const std::string columns =
-      mysql ? " (`key`, type, payload, headers) " : " (key, type, payload, headers) ";
+      mysql ? " (`key`, type, payload, headers) " : " (\"key\", type, payload, headers) ";
   std::string select;
   switch (dialect) {
     case sql::Dialect::sqlite:
@@ -119,10 +136,18 @@ void fill_outbox(BareDatabase& db, const std::string& table, size_t rows) {
       select = "SELECT concat('key', seq % " + std::to_string(kKeys) + ")" + values +
                " FROM seq_1_to_" + count;
       break;
+    case sql::Dialect::sqlserver:
+      select =
+          "SELECT concat('key', " + key + ")" + values +
+          " FROM (SELECT CAST([key] AS int) + 1 AS i FROM openjson('[' + replicate(CAST('0,' AS "
+          "nvarchar(max)), " +
+          count + " - 1) + '0]')) AS n ORDER BY i";
+      break;
   }
   db.script("INSERT INTO " + table + columns + select);
   if (dialect == sql::Dialect::sqlite) db.script("PRAGMA wal_checkpoint(TRUNCATE)");
   if (mysql) db.script("ANALYZE TABLE " + table);
+  if (dialect == sql::Dialect::sqlserver) db.script("EXEC sp_updatestats");
   if (dialect != sql::Dialect::postgres) return;
   db.script("VACUUM ANALYZE " + table);
   db.script("CHECKPOINT");

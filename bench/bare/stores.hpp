@@ -29,6 +29,8 @@ class Stores {
   ~Stores();
   Stores(const Stores&) = delete;
   Stores& operator=(const Stores&) = delete;
+  // A database on the server of DROM_TEST_SQLSERVER, for a benchmark that has statements for it.
+  void add_sqlserver();
   const std::vector<StorePlace>& all() const { return all_; }
 
  private:
