@@ -172,10 +172,12 @@ std::string route_file(const Place& place, const Broker* broker, bool planted) {
   put(out, "{key}", mariadb ? "`key`" : sqlserver ? "[key]" : "key");
   put(out, "{type}", bean_type);
   put(out, "{properties}", properties);
-  if (place.threads > 1) put(out, "poolSize: 8", "poolSize: " + std::to_string(5 * place.threads));
+  if (place.threads > 1 || sqlserver)
+    put(out, "poolSize: 8", "poolSize: " + std::to_string(5 * place.threads));
   put(out, "{lease}", drom::to_string(place.pace * kLease));
   put(out, "{answer}", drom::to_string(place.pace * milliseconds(600)));
-  put(out, "{connect}", drom::to_string(place.pace * milliseconds(1000)));
+  // A login costs Babelfish so much that repeated ones would keep each other from finishing.
+  put(out, "{connect}", drom::to_string(place.pace * milliseconds(sqlserver ? 10'000 : 1000)));
   put(out, "{patience}", drom::to_string(place.pace * milliseconds(2000)));
   const bool tableless = mode == "tableless";
   const bool guid = mode == "guid";
