@@ -266,6 +266,8 @@ async<Result<work::Counts>> WorkRows::count() {
 // It can let too much through, because add_rows() checks each item.
 std::string WorkRows::filter(Select& select, const work::Query& query) const {
   const auto in_label = [&](const std::string& part) {
+    if (part.find('\0') != std::string::npos)
+      return std::string("1 = 1");  // not every search finds it
     return syntax_.contains("correlation", select.bind(blob(part)));
   };
   const auto has_key = [&](const std::string& key) {

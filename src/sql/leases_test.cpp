@@ -90,11 +90,11 @@ TEST_P(SqlLeases, AStepBackIsReportedOnceAndFencesAllEarlierWork) {
         .value();
   };
   const Holding before = renew().held.at(0);
-  run("CREATE TABLE backup AS SELECT * FROM drom_lease");
+  run("CREATE TABLE saved AS SELECT * FROM drom_lease");
   const LeaseAnswer lost = renew();
   EXPECT_FALSE(lost.went_back);
   run("DELETE FROM drom_lease");
-  run("INSERT INTO drom_lease SELECT * FROM backup");
+  run("INSERT INTO drom_lease SELECT * FROM saved");
   const LeaseAnswer after = renew();
   EXPECT_TRUE(after.went_back);
   EXPECT_EQ(after.kept, 1);

@@ -37,8 +37,10 @@ class Steps {
   std::string endless() const {
     if (source_->dialect() == Dialect::postgres) return "SELECT 1 FROM pg_sleep(900)";
     if (source_->dialect() == Dialect::sqlserver)
-      return "IF @@VERSION LIKE 'Babelfish%' EXEC('SELECT 1 FROM pg_sleep(30)') "
-             "ELSE EXEC('WAITFOR DELAY ''00:15''')";
+      return harness_.run(source_->execute("SELECT 1 WHERE @@VERSION LIKE 'Babelfish%'", {}))
+                     ->rows.empty()
+                 ? "SELECT max(checksum(a.name, b.name, c.name)) FROM sys.all_columns a, sys.all_columns b, sys.all_columns c"
+                 : "SELECT 1 FROM pg_sleep(8)";  // it ends no statement, even when its client has left
     if (!sqlite()) return "SELECT SLEEP(900)";
     return "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000000000) "
            "SELECT max(i) FROM n";

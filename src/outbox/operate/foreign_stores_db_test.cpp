@@ -1,4 +1,5 @@
 // Tables of other programs as stored work.
+#include "base/hex.hpp"
 #include "outbox/operate/stores_fixture.hpp"
 #include "outbox/table/row_ids.hpp"
 
@@ -38,8 +39,10 @@ class ForeignStores : public StoresFixture {
   void add_message(Phase phase, const std::string& key, const std::string& body = "{}") {
     const std::string id =
         shape_.by_name() ? "'" + harness.rng().uuid() + "'" : std::to_string(added_ + 1);
-    run("INSERT INTO messages (id, owner, body, made, sent) VALUES (" + id + ", '" + key + "', '" +
-        body + "', " + syntax().after_ms(std::to_string(++added_ * 1000)) + ", " +
+    run("INSERT INTO messages (id, owner, body, made, sent) VALUES (" + id + ", '" + key + "', " +
+        (sqlserver() && shape_.payload.kind == ColumnKind::bytes ? "0x" + to_hex(body)
+                                                                 : "'" + body + "'") +
+        ", " + syntax().after_ms(std::to_string(++added_ * 1000)) + ", " +
         (phase == Phase::done ? syntax().now() : "NULL") + ")");
     add_trouble(phase, key);
   }
@@ -125,7 +128,9 @@ TEST_P(ForeignStores, OnlyTheSentValueOfAStatusIsReplayed) {
 }
 
 TEST_P(ForeignStores, AnEditThatAColumnWouldChangeIsRefused) {
-  create_mapped("bigint", postgres() ? "varchar(5)" : like_mysql() ? "char(5)" : "NUMERIC");
+  create_mapped("bigint", postgres() || sqlserver() ? "varchar(5)"
+                          : like_mysql()            ? "char(5)"
+                                                    : "NUMERIC");
   add_message(Phase::dead, "a");
   testing::WorkClient orders = client();
   work::StoredMessage with_header{"{}"};

@@ -20,7 +20,8 @@ TEST_P(ForeignRelayDb, AColumnThatIsLostWhileRunningIsNamedOnceAndTheRelayGoesOn
   ASSERT_TRUE(wait_for(1));
   run("ALTER TABLE \"OutboxMessages\" RENAME COLUMN \"EventType\" TO \"Kind\"");
   ASSERT_TRUE(until([&] { return harness.captured.contains("has no column EventType"); }));
-  EXPECT_TRUE(harness.captured.contains("ADD COLUMN " + quote("EventType")));
+  EXPECT_TRUE(
+      harness.captured.contains((sqlserver() ? "ADD " : "ADD COLUMN ") + quote("EventType")));
   let_pass(milliseconds(500));
   size_t lines = 0;
   for (const auto& line : harness.captured.lines)
@@ -40,7 +41,8 @@ TEST_P(ForeignRelayDb, AColumnThatOurOwnTableLostIsNamedToo) {
   ASSERT_TRUE(until([&] { return harness.captured.contains("no column headers"); }));
   stop();
   const Error error = refusal({});
-  EXPECT_NE(error.hint.find("ADD COLUMN " + quote("headers")), std::string::npos)
+  EXPECT_NE(error.hint.find((sqlserver() ? "ADD " : "ADD COLUMN ") + quote("headers")),
+            std::string::npos)
       << error.message();
   ASSERT_TRUE(harness.run(database->script(error.hint)).ok());
   run("INSERT INTO outbox_orders (payload) VALUES ('b')");

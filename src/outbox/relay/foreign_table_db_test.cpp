@@ -32,7 +32,9 @@ TEST_P(ForeignDb, AMissingSequenceColumnIsRefusedWithTheDdlThatMendsIt) {
   const Error error = refusal({{"format", "debezium"}, {"sequenceColumn", "seq"}});
   EXPECT_NE(error.what.find("orders its rows"), std::string::npos);
   if (sqlite()) return;  // it cannot add one
-  ASSERT_NE(error.hint.find("ADD COLUMN " + quote("seq")), std::string::npos) << error.hint;
+  ASSERT_NE(error.hint.find((sqlserver() ? "ADD " : "ADD COLUMN ") + quote("seq")),
+            std::string::npos)
+      << error.hint;
   ASSERT_TRUE(harness.run(database->script(error.hint)).ok()) << "the hint is SQL that works";
   start({{"format", "debezium"}, {"sequenceColumn", "seq"}});
 }
@@ -213,7 +215,9 @@ TEST_P(ForeignDb, MissingColumnsAreAllNamedWithTheirDdl) {
   create_classic();
   const Error error = refusal(classic({{"keyColumn", "AggregateId"}, {"availableColumn", "Due"}}));
   EXPECT_NE(error.what.find("AggregateId, Due"), std::string::npos) << error.what;
-  EXPECT_NE(error.hint.find("ADD COLUMN " + quote("AggregateId")), std::string::npos) << error.hint;
+  EXPECT_NE(error.hint.find((sqlserver() ? "ADD " : "ADD COLUMN ") + quote("AggregateId")),
+            std::string::npos)
+      << error.hint;
   EXPECT_NE(error.hint.find("EventType"), std::string::npos) << "tells what there is";
   const Error none = refusal({{"format", "debezium"}, {"table", "nowhere"}});
   EXPECT_NE(none.what.find("nowhere"), std::string::npos);

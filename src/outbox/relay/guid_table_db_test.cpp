@@ -127,6 +127,7 @@ TEST_P(GuidTableDb, AFailedRowHoldsBackItsKeyOnly) {
 TEST_P(GuidTableDb, IdsOfEveryTypeAreMarked) {
   using Ids = std::vector<std::pair<std::string, std::string>>;
   Ids ids = {{"char(36)", "'it''s \"short\"'"}, {"varchar(40)", "'Zürich'"}, {"numeric(30)", "12"}};
+  if (babelfish()) ids[0].second = "'it''s short'";  // it leaves the escapes of JSON in a text
   if (postgres()) ids.emplace_back("bytea", "'\\x00ff'");
   if (!postgres() && !babelfish())  // which cannot write bytes in hexadecimal
     ids.emplace_back(like_mysql() ? "binary(2)" : "", "x'00ff'");

@@ -18,7 +18,8 @@ class SagaStores : public testing::SqlTest {
     EXPECT_TRUE(harness.run(durable::prepare(*database, tables(), true, "")).ok());
     run("INSERT INTO drom_saga_definition VALUES ('1', $1)",
         {R"([{"name":"pay","action":"direct:pay","compensation":"direct:refund"}])"});
-    add_store(board, *database, *clock, "sagas", std::identity());
+    // By a real clock, a count that happens to be slow would be kept.
+    add_store(board, *database, harness.clock(), "sagas", std::identity());
     return *harness.run(work::WorkBoard::of(board).find()).stores.at(0);
   }
 

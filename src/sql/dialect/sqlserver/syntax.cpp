@@ -109,7 +109,8 @@ constexpr Syntax kSqlserver = {
     .has_bit =
         "({0} & CASE {1} WHEN 63 THEN CAST(0x8000000000000000 AS bigint) ELSE power(CAST(2 AS bigint), "
         "{1} % 63) END) <> 0",
-    .contains = "charindex(CAST({1} AS varchar(8000)), CAST({0} AS varchar(8000))) > 0",
+    .contains =
+        "charindex(CAST({1} AS varchar(8000)), CAST({0} AS varchar(8000)) COLLATE Latin1_General_100_BIN2) > 0",
     .in_ids = "({0} IN (SELECT j.x FROM openjson({1}) WITH (x bigint '$') AS j))",
     .ids_table = "openjson({0}) WITH (value {2} '$') AS {1}",
     .in_texts =
