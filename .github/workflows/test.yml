@@ -60,17 +60,19 @@ jobs:
           --health-interval 5s --health-retries 30
     env:
       DROM_CI: 1
-      SERVER: sqlserver://sa:Drom-test-1@sqlserver:1433/?sslmode=require  # it signs its own certificate
+      SERVER: sqlserver://sa:Drom-test-1@127.0.0.1:1433/?sslmode=require  # it signs its own certificate
       SUITES: ^(unit\.(sql|outbox|durable|saga|history|sql_connector|cron)|.*sqlserver.*|durable_saga|saga_chaos|groups|groups_chaos|history|dead_letter_table|idempotency_keys|cron_cluster|doctor|prove\.others|uniform_commands|shared_database|dotnet_guide)$
     steps:
       - name: Install git, without which the checkout is no repository
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git procps
+          apt-get install -y --no-install-recommends ca-certificates git procps socat
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - name: Bring the server to 127.0.0.1, where the campaign's proxy looks for it
+        run: setsid socat TCP-LISTEN:1433,bind=127.0.0.1,fork,nodelay TCP:sqlserver:1433,nodelay >/dev/null 2>&1 &
       - name: FreeTDS
         run: DROM_TEST_SQLSERVER="$SERVER&driver=freetds" ./dev test "$SUITES"
       - name: Microsoft's driver

@@ -72,7 +72,10 @@ Result<std::string> scratch_database(World& world, const std::string& data_sourc
     const std::string name = "drom_prove_" + std::to_string(entropy_seed());
     std::vector<std::string> statements = {"CREATE DATABASE " + name};
     if (const sql::Piece<1>& more = catalog_of(kind).after_create) statements.push_back(more(name));
-    const Result<void> made = on_server(url, statements);
+    Result<void> made = on_server(url, statements);
+    // A server can refuse to create two at once.
+    for (int i = 0; i < 20 && !made && made.error().type == "40001"; ++i)
+      made = on_server(url, statements);
     if (!made) world.give_up("--scratch-url: cannot create a database: " + made.error().message());
     world.record({.kind = Event::Kind::database,
                   .what = name,

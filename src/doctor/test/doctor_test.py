@@ -155,6 +155,7 @@ class Sqlite(Case):
 class Server:
     """What holds on each database server. `admin` runs SQL as the owner."""
     grant_create, create_soon = "GRANT CREATE ON .* TO '?", "CREATE TABLE IF NOT EXISTS soon (a int)"
+    lacks = "lacks SELECT, UPDATE, DELETE on"
     hidden_delete, first_rows = "ANALYZE DELETE FROM orders", "LIMIT :#n"
 
     def setUp(self):
@@ -203,7 +204,7 @@ class Server:
         self.ships()  # the owner creates the tables
         self.show_tables_to_user()
         routes = self.service_routes(mode)
-        self.assertIn("lacks SELECT, UPDATE, DELETE on" if mode == "claim" else "REPLICATION", self.examine(routes).text)
+        self.assertIn(self.lacks if mode == "claim" else "REPLICATION", self.examine(routes).text)
         self.follow_cures(routes)
         self.ships()
 
@@ -219,7 +220,8 @@ class Server:
                       self.hidden_delete, "SELECT * FROM orders WHERE id IN (:#in:ids) AND item = :#item " + self.first_rows)
         source = self.source(user=self.owner, init=self.create_soon)
         report = self.examine([source, sending(*("sql:" + text for text in statements))]).expect("E0703.*itme", "E0703.*nowhere")
-        self.assertIn("soon VALUES (:#a): it needs what the start creates", report.unchecked)
+        if "Babelfish" not in report.text:  # which describes only queries
+            self.assertIn("soon VALUES (:#a): it needs what the start creates", report.unchecked)
         self.assertEqual((self.admin("SELECT item FROM orders"), self.admin(self.tables)), ("tea", "orders"))
 
     def test_events_that_wait_in_an_outbox_that_nothing_reads(self):
@@ -301,7 +303,7 @@ class Mariadb(Server, Case):
 
 @sqlserver.cases
 class SqlServer(Server, Case):
-    owner, tables = "owner", "SELECT name FROM sys.tables"
+    owner, tables, lacks = "owner", "SELECT name FROM sys.tables", "lacks UPDATE, DELETE on"
     grant_create, create_soon = r"GRANT CREATE TABLE TO \[", sqlserver.tsql(Server.create_soon)
     hidden_delete, first_rows = "SELECT 1 DELETE FROM orders", "ORDER BY id OFFSET 0 ROWS FETCH NEXT :#n ROWS ONLY"
 
@@ -320,7 +322,8 @@ class SqlServer(Server, Case):
         return bean("drom.sqlserver", url=self.scratch.url if user == self.owner else self.scratch.url_of(user or self.name), **more)
 
     def show_tables_to_user(self) -> None:
-        self.admin(f"GRANT REFERENCES ON SCHEMA::dbo TO {self.name}")
+        for table in self.admin(self.tables).split():
+            self.admin(f"GRANT SELECT ON {table} TO {self.name}")
 
 
 if __name__ == "__main__":

@@ -27,7 +27,7 @@ const ErrorRule* rule_for(int number) {
        transient,
        "55P03",
        "another transaction holds the lock; statementTimeout sets how long to wait"},
-      {{601, 3948}, transient, "40001"},
+      {{601, 1807, 3948}, transient, "40001"},
       {{3906, 976, 978, 983},
        transient,
        kReadOnlyDatabase,
@@ -88,10 +88,12 @@ int number_of(const Diagnostic& one) {
   if (one.number != kBabelfishError) return one.number;
   const auto has = [&](const char* part) { return one.text.find(part) != kNone; };
   if (has("does not exist") && has("database \"")) return 4060;
+  if (has("does not exist") && has("role \"")) return 18456;
   if (has("does not exist")) return has("column ") ? 207 : has("relation ") ? 208 : 2812;
   for (const auto& [part, number] :
        std::initializer_list<std::pair<const char*, int>>{{"lock timeout", 1222},
                                                           {"could not serialize", 3960},
+                                                          {"tuple concurrently", 1807},
                                                           {"permission denied", 229},
                                                           {"invalid input", 245},
                                                           {"to varbinary", 257},

@@ -75,6 +75,9 @@ TEST_F(SqlServerTest, KeepsItsOrdinaryTypes) {
       to_iso8601(
           *row("SELECT CAST('2026-07-01 12:00:00 +05:30' AS datetimeoffset)").at(0).as_time()),
       "2026-07-01T06:30:00.000Z");
+  const List first = row("SELECT CAST('00010101' AS datetimeoffset), CAST('00010101' AS date)");
+  EXPECT_EQ(first.at(0).to_text() + " " + first.at(1).to_text(),
+            "0001-01-01T00:00:00.000Z 0001-01-01");
 }
 
 TEST_F(SqlServerTest, APreparedStatementTakesLongerAndShorterValues) {

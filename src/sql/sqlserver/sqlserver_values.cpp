@@ -81,6 +81,9 @@ Value printed_value(SQLSMALLINT type, std::string text) {
     if (text.find('.') == first) text.insert(first, "0");
     return Decimal{std::move(text)};
   }
+  // FreeTDS leaves out the zeros before an early year, as of .NET's MinValue.
+  if (type == kOffsetTime || type == SQL_TYPE_DATE)
+    text.insert(0, 4 - std::min<size_t>(text.find('-'), 4), '0');
   if (type == kOffsetTime) {
     text.erase(text.rfind(' '), 1);
     const Result<WallTime> moment = to_moment(Value(text));
