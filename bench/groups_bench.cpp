@@ -49,17 +49,23 @@ class BareLoop {
     const std::string among = " WHERE name = 'g' AND correlation IN (";
     durable::Trip trip(db_.dialect());
     if (!syntax_.single_writer)
-      trip.add({"INSERT INTO drom_group (name, correlation, bucket) VALUES ", "('g', ?, 0)",
-                durable::overwrite(syntax_, unique, {"bucket"}) + syntax_.stores.only_lock()},
-               {}, keys);
+      trip.add(
+          {syntax_.upsert(
+               {"drom_group", "name, correlation, bucket", "VALUES {list}", unique, {"bucket"}}),
+           "('g', ?, 0)", syntax_.stores.only_lock()},
+          {}, keys);
     trip.add({"SELECT size, id FROM drom_group" + among}, {}, keys);
     trip.add({"INSERT INTO drom_group_member VALUES ", "(?, ?, ?)", ""}, {}, std::move(members));
     trip.add(
         {"INSERT INTO drom_timer (name, id, correlation, lane, bucket, due_at, created_at) VALUES ",
          "('g', ?, ?, 0, 0, 1, 1)", ""},
         {}, rows);
-    trip.add({"INSERT INTO drom_group (name, correlation, bucket, id, size) VALUES ",
-              "('g', ?, 0, ?, ?)", durable::overwrite(syntax_, unique, {"id", "size"})},
+    trip.add({syntax_.upsert({"drom_group",
+                              "name, correlation, bucket, id, size",
+                              "VALUES {list}",
+                              unique,
+                              {"id", "size"}}),
+              "('g', ?, 0, ?, ?)", ""},
              {}, open);
     trip.add({syntax_.delete_by_key("drom_group") + among}, {}, ended);
     commit(trip);

@@ -1,6 +1,7 @@
 // How steps share the connections of every dialect: nested blocks, leases, and timeouts.
 #include <list>
 
+#include "rt/environment.hpp"
 #include "rt/real_clock.hpp"
 #include "rt/run_all.hpp"
 #include "sql/database_fixture.hpp"
@@ -26,6 +27,12 @@ class Steps {
 
   Database& source() { return *source_; }
   bool sqlite() const { return source_->dialect() == Dialect::sqlite; }
+  // It ends no statement, even when its client has left.
+  bool babelfish() const {
+    return source_->dialect() == Dialect::sqlserver &&
+           !harness_.run(source_->execute("SELECT 1 WHERE @@VERSION LIKE 'Babelfish%'", {}))
+                ->rows.empty();
+  }
   // `$1` is the body.
   StepSpec sql(const std::string& text) {
     return call(as_process_function([this, text](Exchange& e) { return execute(e, text); }));
@@ -36,11 +43,9 @@ class Steps {
   // Runs for longer than any test.
   std::string endless() const {
     if (source_->dialect() == Dialect::postgres) return "SELECT 1 FROM pg_sleep(900)";
+    if (babelfish()) return "SELECT 1 FROM pg_sleep(8)";
     if (source_->dialect() == Dialect::sqlserver)
-      return harness_.run(source_->execute("SELECT 1 WHERE @@VERSION LIKE 'Babelfish%'", {}))
-                     ->rows.empty()
-                 ? "SELECT max(checksum(a.name, b.name, c.name)) FROM sys.all_columns a, sys.all_columns b, sys.all_columns c"
-                 : "SELECT 1 FROM pg_sleep(8)";  // it ends no statement, even when its client has left
+      return "SELECT max(checksum(a.name, b.name, c.name)) FROM sys.all_columns a, sys.all_columns b, sys.all_columns c";
     if (!sqlite()) return "SELECT SLEEP(900)";
     return "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000000000) "
            "SELECT max(i) FROM n";
@@ -179,6 +184,9 @@ TEST_P(DatabaseConformance, LeavesASessionThatHasBecomeReadOnly) {
 TEST_P(DatabaseConformance, CancelsALateWriteOnlyIfItsCallerGetsAnError) {
   run(kItems);
   Steps steps(harness, connect(1));
+  if (steps.babelfish() &&
+      environment_variable("DROM_TEST_SQLSERVER")->find("msodbc") != std::string::npos)
+    GTEST_SKIP() << "Microsoft's driver waits for Babelfish to confirm the cancel";
   StepSpec breaker = step("circuitBreaker", {steps.insert(0)});
   breaker.clauses.push_back(step("resilience4jConfiguration")
                                 .set("timeoutEnabled", "true")

@@ -311,6 +311,8 @@ class SqlServer(Server, Case):
         Case.setUp(self)
         self.scratch = self.enterContext(sqlserver.Scratch())
         self.name = self.scratch.name + "_app"
+        if sqlserver.is_babelfish():  # which describes no batch
+            self.hidden_delete = "IF 1 = 1 DELETE FROM orders"
         self.scratch.add_user(self.name)
         self.admin("CREATE TABLE orders (id int IDENTITY, item nvarchar(20))")
         self.admin(f"GRANT INSERT ON orders TO {self.name}")

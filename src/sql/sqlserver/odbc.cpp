@@ -30,7 +30,8 @@ std::vector<Diagnostic> errors_of(const OdbcHandle& handle, SQLRETURN code) {
                                     &number, wide(text), kTextMax, &size));
        ++i)
     if (!state.starts_with(u"01") && !state.starts_with(u"00"))
-      out.push_back({from_utf16(state.c_str()), number, from_utf16(text.c_str())});
+      out.push_back(
+          {from_utf16(state.substr(0, 5)), number, from_utf16(text.substr(0, text.find(u'\0')))});
   if (out.empty() && !SQL_SUCCEEDED(code) && code != SQL_NO_DATA)
     out.push_back({"08S01", 0, "the driver has failed without a reason"});
   return out;

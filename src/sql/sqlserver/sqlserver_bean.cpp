@@ -13,7 +13,7 @@ ConfigSpec sqlserver_spec() {
   spec.name = "drom.sqlserver";
   spec.title = "SQL Server data source";
   spec.doc =
-      "SQL Server (2016 or later) or Azure SQL as a data source: a pool of ODBC connections with "
+      "SQL Server (2016 SP1 or later) or Azure SQL as a data source: a pool of ODBC connections with "
       "statements prepared once. Tested on Babelfish, not yet on SQL Server.";
   ServerBean bean{
       .url_doc =

@@ -34,8 +34,9 @@ std::string_view take_token(std::string_view& text) {
     }
   } else if (text[0] == '\'' || text[0] == '"' || text[0] == '[') {
     const char closing = text[0] == '[' ? ']' : text[0];
-    while (end < text.size() && (text[end++] != closing || text.substr(end).starts_with(closing)))
-      if (text[end - 1] == closing) ++end;
+    end = text.find(closing, 1);
+    while (end < text.size() - 1 && text[end + 1] == closing) end = text.find(closing, end + 2);
+    if (end != kNone) ++end;
   }
   const std::string_view out = text.substr(0, end);
   text.remove_prefix(out.size());

@@ -27,7 +27,9 @@ Result<std::string> take_setting(std::string_view& text) {
   const char closing = text[0] == '{' ? '}' : text[0];
   std::string out;
   for (size_t at = 1; at < text.size(); ++at) {
-    if (text[at] == closing && (++at == text.size() || text[at] != closing)) {
+    const bool closes = text[at] == closing;
+    if (closes) ++at;
+    if (closes && !text.substr(at).starts_with(closing)) {
       text.remove_prefix(at);
       if (trim(take_field(text, ';'), kBlanks).empty()) return out;
       break;

@@ -175,9 +175,9 @@ class ColumnReader {
 OdbcParameter::Type for_freetds(OdbcParameter::Type type) {
   if (type.size > 0) return type;
   type.size = INT32_MAX / 2;
-  type.in_sql = type.in_c == SQL_C_WCHAR  ? SQL_WLONGVARCHAR
-                : type.in_c == SQL_C_CHAR ? SQL_LONGVARCHAR
-                                          : SQL_LONGVARBINARY;
+  type.in_sql = SQL_LONGVARBINARY;
+  if (type.in_c == SQL_C_WCHAR) type.in_sql = SQL_WLONGVARCHAR;
+  if (type.in_c == SQL_C_CHAR) type.in_sql = SQL_LONGVARCHAR;
   return type;
 }
 

@@ -330,7 +330,7 @@ class Sqlite(unittest.TestCase):
         node = self.node(*steps, more=SIGNAL, settings="lease: 500ms")
         self.hang_always = {"y"}
         self.pool.submit(node.request, "POST", "/start?n=1", "x,y,z", {"Content-Type": "text/plain"})
-        until(lambda: self.db.count("drom_saga_step WHERE step LIKE 'a[%' AND state = 'done'") >= 2 and len(self.calls) == 3, node.log)
+        until(lambda: self.db.count("drom_saga_step WHERE step LIKE 'a_%' AND state = 'done'") >= 2 and len(self.calls) == 3, node.log)
         node.kill()
         self.hang_always, self.answers = set(), {"b": 500, "una": 500}
         node = self.node(*steps, more=SIGNAL, settings="lease: 500ms")
