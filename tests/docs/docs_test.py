@@ -26,7 +26,7 @@ PROGRAM = ""
 TESTS = Path(__file__).resolve().parent
 # Servers that an example takes for granted.
 OUTSIDE = re.compile(r"https?://|(?:amqp|aws2-\w+|azure-servicebus|ibmmq|kafka|minio|nats|rabbitmq|redis|webhook):"
-                     r"|drom\.(?:postgres|aws|entra|s3)")
+                     r"|drom\.(?:postgres|sqlserver|aws|entra|s3)")
 MISSING = "*,*missing"  # stubs what this build lacks, and nothing else
 COMMAND = re.compile(r"^    (?:\$ )?(drom .*)", re.MULTILINE)
 CURL = re.compile(r"^    \$ (curl .*)\n    (.*)", re.MULTILINE)

@@ -218,7 +218,7 @@ async<Result<WorkRows>> OutboxWork::find(std::string id, work::Query filter, boo
   Where where;
   where.bind(name_list({id}));
   add_filter(filter, where);
-  if (in_log) where.add("v.unsent");
+  if (in_log) where.add("v.unsent = 1");
   sql::Command command{select_list(in_log, with_payload) +
                            from(in_log, is_listed(syntax_, named_rows("t"))) + where.text,
                        std::move(where.params)};
