@@ -1,7 +1,6 @@
 // How steps share the connections of every dialect: nested blocks, leases, and timeouts.
 #include <list>
 
-#include "rt/environment.hpp"
 #include "rt/real_clock.hpp"
 #include "rt/run_all.hpp"
 #include "sql/database_fixture.hpp"
@@ -184,9 +183,7 @@ TEST_P(DatabaseConformance, LeavesASessionThatHasBecomeReadOnly) {
 TEST_P(DatabaseConformance, CancelsALateWriteOnlyIfItsCallerGetsAnError) {
   run(kItems);
   Steps steps(harness, connect(1));
-  if (steps.babelfish() &&
-      environment_variable("DROM_TEST_SQLSERVER")->find("msodbc") != std::string::npos)
-    GTEST_SKIP() << "Microsoft's driver waits for Babelfish to confirm the cancel";
+  if (steps.babelfish()) GTEST_SKIP() << "Babelfish lets a cancelled write wait on, and commits it";
   StepSpec breaker = step("circuitBreaker", {steps.insert(0)});
   breaker.clauses.push_back(step("resilience4jConfiguration")
                                 .set("timeoutEnabled", "true")
