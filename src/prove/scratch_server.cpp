@@ -45,8 +45,15 @@ Result<void> on_server(const std::string& url, const std::vector<std::string>& s
   Result<void> result = text_test::result_of(app.engine(), database.open());
   if (!result) return result;
   for (const std::string& statement : statements) {
-    const Result<sql::Rows> done =
-        text_test::result_of(app.engine(), database.execute(statement, {}));
+    const auto run = [&] {
+      return text_test::result_of(app.engine(), database.execute(statement, {}));
+    };
+    Result<sql::Rows> done = run();
+    // A server can refuse to create two at once, or to drop one whose sessions are still ending.
+    for (int i = 0; i < 50 && !done && done.error().type == "40001"; ++i) {
+      app.engine().run_now(app.engine().context().clock().sleep(milliseconds(100)));
+      done = run();
+    }
     if (!done && result) result = done.error();
   }
   app.engine().run_now(database.close());
@@ -72,10 +79,7 @@ Result<std::string> scratch_database(World& world, const std::string& data_sourc
     const std::string name = "drom_prove_" + std::to_string(entropy_seed());
     std::vector<std::string> statements = {"CREATE DATABASE " + name};
     if (const sql::Piece<1>& more = catalog_of(kind).after_create) statements.push_back(more(name));
-    Result<void> made = on_server(url, statements);
-    // A server can refuse to create two at once.
-    for (int i = 0; i < 20 && !made && made.error().type == "40001"; ++i)
-      made = on_server(url, statements);
+    const Result<void> made = on_server(url, statements);
     if (!made) world.give_up("--scratch-url: cannot create a database: " + made.error().message());
     world.record({.kind = Event::Kind::database,
                   .what = name,

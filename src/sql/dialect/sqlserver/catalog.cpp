@@ -73,7 +73,10 @@ Command ms_explain(Command statement) {
                                                                                : "NULL");
     }
   }
-  return {"EXEC sp_describe_first_result_set $1", {std::move(statement.sql)}};
+  // Babelfish fails at random when this call is prepared.
+  std::string call = "EXEC sp_describe_first_result_set N'";
+  for (const char c : statement.sql) call.append(c == '\'' ? 2 : 1, c);
+  return {call + "'", {}};
 }
 
 }  // namespace
