@@ -14,6 +14,7 @@ tests:
       - advance: 3d
       - { send: { route: get-trip, headers: { id: t1 } }, expect: { headers: { CamelHttpResponseCode: 202 } } }
       - send: { route: approve, headers: { id: t1 } }
+      - advance: 1s
       - send: { route: get-trip, headers: { id: t1 } }
         expect: { body: { status: completed, step: null, rejection: null, result: { seats: [LIS 12A], receipt: paid 1500 } } }
     expect:
@@ -30,6 +31,7 @@ tests:
     do:
       - send: { to: "direct:book", body: { id: t1, legs: [LIS, BER], total: 1500 } }
       - send: { route: decline, headers: { id: t1 }, body: over budget }
+      - advance: 1s
       - send: { route: get-trip, headers: { id: t1 } }
         expect: { body: { status: compensated, step: null, rejection: "not approved: over budget", result: null } }
       - { send: { route: reservations }, expect: { body: [{ state: cancelled, count: 3 }] } }

@@ -175,6 +175,7 @@ tests:
       - send: { to: "direct:both", body: 0 }
       - advance: 5m
       - send: { to: "direct:signal", headers: { event: "no" }, body: full }
+      - advance: 1s
       - { send: { to: "direct:status", body: both }, expect: { headers: { SagaStatus: compensated, SagaRejection: because full } } }
     expect: { mocks: { unslow: { count: 1 } } }
   - name: of two early events the first counts, and one that was rolled back does not

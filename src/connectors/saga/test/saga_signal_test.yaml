@@ -24,6 +24,7 @@ tests:
       - { send: { to: "direct:strict" }, expect: { headers: { SagaSignal: accepted } } }
       - { send: { to: "direct:strict" }, expect: { headers: { SagaSignal: duplicate, SagaStatus: waiting } } }
       - send: { to: "direct:cancel" }
+      - advance: 1s
       - { send: { to: "direct:strict" }, expect: { headers: { SagaSignal: duplicate, SagaStatus: compensated } } }
       - { send: { to: "direct:signal", body: shipped }, expect: { headers: { SagaSignal: late } } }
   - name: a signal after the timeout is late, and fails only by option
