@@ -1,6 +1,5 @@
 // Session setup, and the data source that makes sessions.
 #include <fcntl.h>
-#include <sys/socket.h>
 
 #include "base/lazy_library.hpp"
 #include "base/utf8.hpp"
@@ -53,7 +52,7 @@ SqlServerSession::SqlServerSession(const SqlServerOptions& options, ServerPtr se
 SqlServerSession::~SqlServerSession() {
   {
     const std::lock_guard lock(running_->mutex);
-    if (running_->tie) ::shutdown(running_->tie->socket(), SHUT_RDWR);
+    hangup_.reset();
     running_->tie.reset();
   }
   statements_.clear();
@@ -96,6 +95,7 @@ Result<void> SqlServerSession::connect(const OdbcDriver& driver,
     // A child process must not keep a transaction open.
     ::fcntl(static_cast<int>(socket), F_SETFD, FD_CLOEXEC);
     running_->tie.emplace(server_, static_cast<int>(socket));
+    hangup_.emplace(running_->tie->socket());
   }
   Result<OdbcHandle> direct = make_statement();
   if (!direct) return direct.error();
@@ -129,7 +129,7 @@ BlockingSession::Canceller SqlServerSession::canceller() const {
     const std::lock_guard lock(running->mutex);
     if (!running->statement) return true;
     if (last && running->tie)
-      ::shutdown(running->tie->socket(), SHUT_RDWR);
+      reset_connection(running->tie->socket());
     else
       SQLCancel(running->statement);
     return true;

@@ -119,8 +119,11 @@ std::string server_words(std::string_view text, int number) {
 
 Error sqlserver_error(const std::vector<Diagnostic>& reported) {
   // FreeTDS has no words for a reply that ends early.
-  const auto is_lost = [](const Diagnostic& one) {
-    return one.state.starts_with("08") || (one.number == 0 && one.text.ends_with("Unknown error"));
+  const auto ends_early = [](const Diagnostic& one) {
+    return one.number == 0 && one.text.ends_with("Unknown error");
+  };
+  const auto is_lost = [&](const Diagnostic& one) {
+    return one.state.starts_with("08") || ends_early(one);
   };
   const auto is_ended = [](const Diagnostic& one) {
     return is_among(one.state, {"HYT00", "HY008"});
@@ -133,6 +136,7 @@ Error sqlserver_error(const std::vector<Diagnostic>& reported) {
   if (cause == reported.end()) cause = reported.begin();
   const int number = number_of(*cause);
   Error out(ErrorKind::rejected, "SQL Server: " + server_words(cause->text, number));
+  if (ends_early(*cause)) out.what = "SQL Server: the connection was lost";
   // 50000 and above are raised by the application, and 20000 and above can be of FreeTDS.
   out.type = number >= 50000 && number != kBabelfishError ? "45000" : cause->state;
   if (cause->number != 0) out.what += " (" + std::to_string(cause->number) + ")";

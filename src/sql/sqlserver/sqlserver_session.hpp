@@ -4,6 +4,7 @@
 #include <mutex>
 
 #include "sql/blocking/session.hpp"
+#include "sql/sqlserver/hangup_watch.hpp"
 #include "sql/sqlserver/odbc_driver.hpp"
 #include "sql/sqlserver/sqlserver_text.hpp"
 #include "sql/sqlserver/sqlserver_values.hpp"
@@ -64,6 +65,7 @@ class SqlServerSession final : public BlockingSession {
   OdbcHandle environment_, connection_, direct_;
   StatementCache<Statement> statements_;
   std::shared_ptr<Running> running_ = std::make_shared<Running>();
+  std::optional<HangupWatch> hangup_;
   bool freetds_ = false;
   int64_t depth_ = 0;     // of transactions
   bool known_ = true;     // the last batch has told that depth

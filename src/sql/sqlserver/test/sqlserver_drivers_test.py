@@ -14,7 +14,7 @@ from unittest import mock
 from microsoft import odbc_driver
 from mock_routes import END, route_file, run_once
 from service import PATIENCE_S
-from tds_mock import Login, TdsMock, error, row, tds_mock
+from tds_mock import HANG_UP, Login, TdsMock, error, row, tds_mock
 
 PROGRAM = Path(sys.argv.pop(1)).resolve()
 PASSWORD = "s3cret-word"
@@ -110,6 +110,13 @@ class FreeTds(unittest.TestCase):
         with server() as on:
             on.answers["silence"] = None
             self.assertRegex(self.log_of(on, ("SELECT silence",), statementTimeout="100ms"), "failed with (transient|not_connected)")
+
+    def test_a_server_that_hangs_up_fails_the_call_and_the_next_one_has_a_new_session(self) -> None:
+        with server() as on:
+            on.answers["farewell"] = HANG_UP
+            log = self.log_of(on, ("SELECT farewell", "SELECT 1"))
+        self.assertEqual(re.findall(r"failed with (\w+)", log), ["not_connected"], log)
+        self.assertIn(END, log)
 
     def test_no_command_shows_the_password_of_a_refused_login(self) -> None:
         with server() as on:

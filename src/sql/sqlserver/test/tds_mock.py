@@ -13,6 +13,7 @@ BATCH, REPLY, ATTENTION, LOGIN, PRELOGIN = 1, 4, 6, 16, 18
 MORE, FAILED, COUNTED, CANCELLED = 1, 2, 16, 32
 COLLATION = bytes.fromhex("0904d00034")
 FEDERATED = 2
+HANG_UP = b"hang up"  # as an answer: ends TLS in good order, and then the connection
 
 
 def wide(text: str, size: str = "B") -> bytes:
@@ -144,7 +145,7 @@ class Session(socketserver.BaseRequestHandler):
             self.server.batches.append(text)
             self.depth = 1 if "BEGIN TRAN" in text else 0 if "COMMIT TRAN" in text or "ROLLBACK" in text else self.depth
         canned = next((answer for part, answer in self.server.answers.items() if part.encode("utf-16-le") in packet), b"")
-        if canned is None or canned.startswith(b"\xaa"):
+        if canned is None or canned == HANG_UP or canned.startswith(b"\xaa"):
             return canned
         return canned + row(0, drom_rows="0", drom_depth=str(self.depth))
 
@@ -152,6 +153,11 @@ class Session(socketserver.BaseRequestHandler):
         with contextlib.suppress(OSError):
             if self.log_in():
                 while (answer := self.answer(*self.receive())) is not None:
+                    if answer == HANG_UP and self.tls:
+                        with contextlib.suppress(ssl.SSLWantReadError):
+                            self.tls.unwrap()
+                        self.request.sendall(self.outgoing.read())
+                        return
                     self.send(answer)
                 while True:
                     self.receive()
