@@ -44,9 +44,10 @@ Socket Socket::connect(uint16_t port, milliseconds timeout) {
 }
 
 // Ports below those that the system gives to outgoing connections: while a listener is away
-// (killed, or down on purpose) nobody else may get its port, nor connect to itself.
+// (killed, or down on purpose) nobody else may get its port, nor connect to itself. From 20000 on,
+// the Python tests and with_servers.sh reserve ports that they bind only later.
 Socket Socket::bound(uint16_t& port) {
-  constexpr uint16_t kFirst = 20'000, kCount = 12'000;
+  constexpr uint16_t kFirst = 12'000, kCount = 8'000;
   static std::atomic<uint32_t> next{static_cast<uint32_t>(::getpid()) * 101};
   for (int tries = 0; tries < 1000; ++tries) {
     port = static_cast<uint16_t>(kFirst + next++ % kCount);

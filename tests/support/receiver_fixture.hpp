@@ -37,7 +37,8 @@ class ReceiverTest : public ::testing::Test {
   void start(const std::string& database_options = "") {
     const std::string problems = build(database_options);
     if (!problems.empty()) throw std::runtime_error(problems);
-    ASSERT_TRUE(engine.start_now().ok());
+    const Result<void> started = engine.start_now();
+    ASSERT_TRUE(started.ok()) << started.error().message();
   }
   Exchange send(const std::string& uri, const std::string& body, Headers headers = {}) {
     return engine.send_now(uri, Exchange(Message{Value(body), std::move(headers)}));
