@@ -5,6 +5,7 @@ block()
   foreach(row
       "outbox|quickstart|an HTTP API that stores orders with their events, a relay, and an inbox"
       "webhooks|webhooks|signed webhooks from an outbox, and a receiver that verifies them"
+      "customer-webhooks|customer_webhooks|webhooks to endpoints that customers manage on a page"
       "saga|booking|a booking as a durable saga, with compensations, an approval and a deadline"
       "rest-api|rest_api|a REST API on a table, with validation and idempotency keys"
       "cpp|quickstart_cpp|the outbox service as a C++ program, with CMake")

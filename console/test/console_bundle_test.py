@@ -13,13 +13,13 @@ CONSOLE = Path(__file__).resolve().parent.parent
 
 
 def bundle(folder):
-    return {file.name: file.read_bytes() for file in (folder / "dist").iterdir()}
+    return {file.relative_to(folder): file.read_bytes() for file in folder.glob("dist*/*")}
 
 
 class Bundle(unittest.TestCase):
     def test_the_sources_are_clean_and_build_it(self):
         copy = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="drom-console-")), "console")
-        shutil.copytree(CONSOLE, copy, ignore=shutil.ignore_patterns("node_modules", "dist", "test"))
+        shutil.copytree(CONSOLE, copy, ignore=shutil.ignore_patterns("node_modules", "dist*", "test"))
         for command in ("ci --prefer-offline", "run check", "run build"):
             done = subprocess.run(["npm", *command.split()], cwd=copy, capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 0, f"npm {command}\n{done.stdout}{done.stderr}")

@@ -68,6 +68,7 @@ struct Settlement {
   milliseconds delay{0};
   std::string error = {};
   bool awaits_destination = false;  // the log has one line for all of these
+  List record = {};                 // for QueueOptions::records
 };
 
 struct Taken {

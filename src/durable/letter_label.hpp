@@ -1,5 +1,6 @@
 // A dead letter is a row of drom_timer. Lists must not read its message, so the column `correlation`
-// has what they show and search: "KEY<tab>EVENT<tab>ROUTE". Pure; any thread.
+// has what they show and search: "KEY<tab>EVENT<tab>ROUTE". A row with a line (lines.hpp) has its
+// destination in place of the route. Pure; any thread.
 #pragma once
 
 #include <algorithm>

@@ -100,10 +100,11 @@ class QueueConsumer final : public Consumer {
       if (!node) continue;
       if (outcome == Outcome::failed && exchange.error) {
         const TracedLog traced(exchange, shard_.log);
-        fail(s_.judge ? s_.judge(node.mapped(), *exchange.error)
+        fail(s_.judge ? s_.judge(node.mapped(), exchange)
                       : dispatcher_.failed(node.mapped(), *exchange.error));
       } else if (outcome == Outcome::done) {
-        dispatcher_.ended(dispatcher_.succeeded(node.mapped()));
+        dispatcher_.ended(s_.judge ? s_.judge(node.mapped(), exchange)
+                                   : dispatcher_.succeeded(node.mapped()));
       } else {
         dispatcher_.ended({.id = node.mapped().id});
       }

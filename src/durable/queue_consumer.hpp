@@ -11,8 +11,9 @@ struct QueueSource {
   size_t poll_max = 1;
   // Prepares each restored message.
   std::function<void(Exchange&, const Delivery&)> mark;
-  // What becomes of a failed message. Null: `recovery` and the state of the target decide.
-  std::function<Settlement(const Delivery&, const Error&)> judge = nullptr;
+  // What becomes of a message that is done or has failed. Null: `recovery` and the state of the
+  // target decide.
+  std::function<Settlement(const Delivery&, const Exchange&)> judge = nullptr;
 };
 
 std::unique_ptr<Consumer> make_queue_consumer(QueueSource source, BuildContext& context);

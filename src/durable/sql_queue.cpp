@@ -114,7 +114,12 @@ void QueueWriter::insert(std::vector<Row> rows, Trip& trip) const {
       trip.add(
           "UPDATE drom_timer SET timer_key = NULL WHERE timer_key = $1 AND name = $2 AND id = $3",
           {blob(row.timer_key), options_.name, row.sender});
-    const int64_t lane = stable_hash(options_.name + '@' + (row.key.empty() ? row.id : row.key));
+    int64_t lane = stable_hash(options_.name + '@' + (row.key.empty() ? row.id : row.key));
+    if (row.line > 0) {
+      lane = lane_in_line(row.line, lane);
+      row.size = row.line;
+      row.key = std::move(row.label);
+    }
     items.insert(items.end(),
                  {row.id, blob(replaces ? row.timer_key : row.key.substr(0, kKeyBytesMax)),
                   replaces ? blob(row.timer_key) : Value(), lane, lane % kLeaseBuckets,
@@ -166,8 +171,12 @@ QueueReader::QueueReader(const QueueOptions& options, BuildContext& context)
   untried_ = text(sql::fill(kDue, {{"retry", "t.blocks IS NULL AND"}}));
   // The database can go back between a look and its claim, and give the seq to another row.
   const std::string named = " AND seq IN ({firsts}) AND id IN ({seconds})";
-  claim_ =
-      text("UPDATE {timers} SET owner = $1, takes = takes + 1 WHERE due_at + 0 <= {now}") + named;
+  std::string is_due = "due_at + 0 <= {now}";
+  if (options.gate) {
+    lines_.emplace(database_, options.name, options.consumers, *options.gate, clock_);
+    is_due = "(" + is_due + " OR due_at + 0 > " + std::to_string(kFirstLineAt) + ")";
+  }
+  claim_ = text("UPDATE {timers} SET owner = $1, takes = takes + 1 WHERE " + is_due) + named;
   rows_ =
       text(
           "SELECT seq, id, lane, correlation, completed_by, size, takes, failures, message, timer_key, "
@@ -190,6 +199,7 @@ async<Result<void>> QueueReader::open() {
 async<> QueueReader::close() {
   for (const auto& [id, held] : std::exchange(held_, {})) owner_.unpin(held.bucket());
   stuck_.reset();
+  if (lines_) lines_->forget();
   closing_->ring();
   co_await owner_.close();
   co_await report_.stop(kQueueCloseLimit, kQueueCloseLimit);
@@ -210,6 +220,7 @@ bool QueueReader::holds(const std::string& id) const {
 // After a failover, earlier rows of their keys can be back.
 void QueueReader::drop_held() {
   for (auto& [id, held] : held_) held.dropped = true;
+  if (lines_) lines_->forget();
   stuck_.reset();
 }
 
@@ -219,7 +230,9 @@ async<Result<Taken>> QueueReader::take(const std::string& query, size_t max) {
     co_return Error(ErrorKind::transient, owner_.trouble());
   if (buckets.empty()) co_return Taken();
   for (const int64_t bucket : buckets) owner_.pin(static_cast<int>(bucket));
-  Result<Taken> taken = co_await find_due(query, max);
+  async<Result<Taken>> finding = lines_ ? find_in_lines(max) : find_due(query, max);
+  Result<Taken> taken = co_await std::move(finding);
+  if (!taken && lines_) lines_->forget();
   for (const int64_t bucket : buckets) owner_.unpin(static_cast<int>(bucket));
   if (!taken && taken.error().kind == ErrorKind::not_connected) drop_held();
   co_return taken;
@@ -316,22 +329,39 @@ async<Result<Taken>> QueueReader::find_due(const std::string& query, size_t max)
   for (const List& row : found->rows) {
     if (bytes >= kTakeBytesMax) break;
     if (max <= options_.consumers && !seen.insert(integer(row[4])).second) continue;
-    due.seqs.push_back(row[0]);
-    due.rows.insert(due.rows.end(), {row[0], Value(row[2].raw())});
+    due.add(row);
     bytes += integer(row[1]);
-    if (!row[3].is_null()) due.groups.emplace_back(row[2].raw());
-    if (!row[5].is_null()) due.unsettled.insert(integer(row[0]));
   }
-  if (!due.seqs.empty()) co_return co_await claim(std::move(due));
+  if (!due.seqs.empty()) co_return co_await claim(std::move(due), Trip(syntax_.dialect));
   // A look passes over the backlog of keys that are busy, blocked or in other buckets. Repeating it
   // for each settled row would take quadratic time.
   if (slow) rest = clock_.steady() + std::min<nanoseconds>(4 * found->took, kRestMax);
   co_return Taken{{}, found->next};
 }
 
-async<Result<Taken>> QueueReader::claim(Due due) {
+async<Result<Taken>> QueueReader::find_in_lines(size_t max) {
+  std::vector<Lines::Running> running;
+  running.reserve(held_.size());
+  for (const auto& [id, held] : held_)
+    running.push_back({held.lane, held.seq, held.bytes, held.due_at > kFirstLineAt});
+  Result<Lines::Choice> chosen = co_await lines_->choose(max, bucket_mask(), std::move(running));
+  if (!chosen) co_return chosen.error();
+  if (chosen->rows.empty() && !chosen->moves) co_return Taken{{}, chosen->next};
+  Due due;
+  for (const List& row : chosen->rows) due.add(row);
+  Trip trip = std::move(chosen->moves).value_or(Trip(syntax_.dialect));
+  co_return co_await claim(std::move(due), std::move(trip));
+}
+
+void QueueReader::Due::add(const List& row) {
+  seqs.push_back(row[0]);
+  rows.insert(rows.end(), {row[0], Value(row[2].raw())});
+  if (!row[3].is_null()) groups.emplace_back(row[2].raw());
+  if (!row[5].is_null()) unsettled.insert(integer(row[0]));
+}
+
+async<Result<Taken>> QueueReader::claim(Due due, Trip trip) {
   const List& seqs = due.seqs;
-  Trip trip(syntax_.dialect);
   trip.add_pairs(claim_, {owner_.id()}, due.rows);
   trip.add_pairs(rows_, {owner_.id()}, due.rows);
   const size_t first_members = trip.commands.size();
@@ -368,7 +398,8 @@ async<Result<Taken>> QueueReader::claim(Due due) {
     const TakenRow taken{integer(seq),      integer(row[2]) & INT64_MAX,
                          !row[4].is_null(), delivery.timer,
                          integer(row[12]),  integer(row[13])};
-    const Held held{taken, integer(row[11]), clock_.steady(), owner_.steps_back()};
+    const Held held{taken, integer(row[11]), std::ssize(row[8].raw()), clock_.steady(),
+                    owner_.steps_back()};
     if (const std::pair now(held.server, held.steps_back); std::exchange(timeline_, now) != now)
       drop_held();
     if (!held.group) {
@@ -408,20 +439,26 @@ async<Result<void>> QueueReader::bring_forward(std::vector<Row> rows) {
 
 async<Result<void>> QueueReader::settle(std::vector<Settlement> settlements) {
   std::vector<TakenRows::Outcome> outcomes;
-  for (const Settlement& one : settlements) {
+  List records;
+  for (Settlement& one : settlements) {
     const auto at = held_.find(one.id);
     if (at == held_.end()) continue;
+    std::ranges::move(std::exchange(one.record, {}), std::back_inserter(records));
     const TakenRow& row = at->second;
     outcomes.push_back({row, one});
     // A retry would run before the earlier rows of its key that are back.
     if (one.fate == Fate::retry && !row.timer && at->second.steps_back != owner_.steps_back())
       outcomes.back().end.fate = Fate::released;
   }
-  const Result<bool> as_taken = co_await taken_.settle(std::move(outcomes));
+  Trip trip(syntax_.dialect);
+  trip.add(options_.records, {}, std::move(records));
+  const Result<bool> as_taken = co_await taken_.settle(std::move(outcomes), std::move(trip));
   if (as_taken ? !*as_taken : as_taken.error().kind == ErrorKind::not_connected) drop_held();
   if (!as_taken) co_return as_taken.error();
   for (const Settlement& one : settlements) {
-    if (const auto node = held_.extract(one.id)) owner_.unpin(node.mapped().bucket());
+    const auto node = held_.extract(one.id);
+    if (node) owner_.unpin(node.mapped().bucket());
+    if (node && lines_) lines_->ended(node.mapped().lane);
     if (stuck_ && stuck_->behind.contains(one.id)) stuck_.reset();
   }
   co_return Result<void>();

@@ -10,6 +10,7 @@
 #include "durable/batch_sql.hpp"
 #include "durable/bucket_owner.hpp"
 #include "durable/group_store.hpp"
+#include "durable/lines.hpp"
 #include "durable/stuck_rows.hpp"
 #include "durable/taken_rows.hpp"
 
@@ -22,6 +23,8 @@ struct QueueOptions {
   bool create_table = true;
   // A take of up to this many rows gives one of each key, so a slow key occupies one consumer only.
   size_t consumers = 0;
+  LineGate* gate = nullptr;  // set if the rows have lines
+  ListSql records = {};      // inserts each Settlement::record, in the transaction that settles
 };
 // The resource in drom_lease.
 inline std::string queue_resource(const std::string& name) { return "due:" + name; }
@@ -42,6 +45,8 @@ class QueueWriter {
     int64_t bytes = 0;
     Value completed_by = {};
     Value message = {};
+    int64_t line = 0;        // see lines.hpp
+    std::string label = {};  // of a row with a line: a LetterLabel
   };
 
   explicit QueueWriter(const QueueOptions& options);
@@ -77,7 +82,7 @@ class QueueReader final : public DeliveryQueue {
 
  private:
   struct Held : TakenRow {
-    int64_t due_at = 0;
+    int64_t due_at = 0, bytes = 0;
     SteadyTime since;
     uint64_t steps_back = 0;  // of the owner, at the take
     bool dropped = false;     // it must not start
@@ -92,9 +97,11 @@ class QueueReader final : public DeliveryQueue {
   struct Due {
     List seqs, rows, groups;      // rows: pairs of seq and id
     std::set<int64_t> unsettled;  // rows that still had an owner
+    void add(const List& row);
   };
   async<Result<Taken>> take(const std::string& query, size_t max);
   async<Result<Taken>> find_due(const std::string& query, size_t max);
+  async<Result<Taken>> find_in_lines(size_t max);
   struct Look {
     std::vector<List> rows;
     int64_t now = 0;
@@ -105,7 +112,7 @@ class QueueReader final : public DeliveryQueue {
                            int64_t from);
   async<Result<Look>> look_past_stuck(const std::string& query, size_t max);
   async<Result<bool>> find_stuck(const Look& last);
-  async<Result<Taken>> claim(Due due);
+  async<Result<Taken>> claim(Due due, Trip trip);
   void drop_held();
 
   QueueOptions options_;
@@ -121,6 +128,7 @@ class QueueReader final : public DeliveryQueue {
   std::string next_, due_, untried_, claim_, rows_;
   ListSql members_;
   std::unordered_map<std::string, Held> held_;
+  std::optional<Lines> lines_;
   std::optional<StuckRows> stuck_;
   SteadyTime check_stuck_at_{}, find_stuck_at_{};
   int64_t stuck_logged_ = 0;

@@ -36,6 +36,13 @@ work::Info info_of(Kind kind, const std::string& name, const std::string& source
              {"edit", {retrying, dead}},
              {"discard", {scheduled, due, retrying, dead}, true},
              discard_running}};
+  if (kind == Kind::lines)
+    return {"deliveries",
+            name.substr(kLinesPrefix.size()),
+            source,
+            {{"retry", {retrying, dead}},
+             {"discard", {scheduled, due, retrying, dead}, true},
+             discard_running}};
   return {"dead-letters",
           name.substr(kLetterPrefix.size()),
           source,

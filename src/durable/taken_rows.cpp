@@ -90,8 +90,7 @@ TakenRows::Write TakenRows::keep(const Outcome& one, Trip& trip) const {
   return {begin, trip.commands.size(), {&one}};
 }
 
-async<Result<bool>> TakenRows::settle(std::vector<Outcome> outcomes) {
-  Trip trip(syntax_.dialect);
+async<Result<bool>> TakenRows::settle(std::vector<Outcome> outcomes, Trip trip) {
   std::vector<Write> writes;
   std::map<std::pair<int64_t, bool>, std::vector<const Outcome*>> confirmed;
   for (const Outcome& one : outcomes) {

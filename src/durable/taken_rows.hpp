@@ -25,8 +25,8 @@ class TakenRows {
 
   void note(const TakenRow& row, const std::string& id, std::string text, Trip& trip) const;
   // False: some rows were not as they were taken, so the others in flight are in doubt too.
-  // Can be repeated after an error.
-  async<Result<bool>> settle(std::vector<Outcome> outcomes);
+  // Can be repeated after an error. The statements of `trip` come first.
+  async<Result<bool>> settle(std::vector<Outcome> outcomes, Trip trip);
 
  private:
   // The statements from `begin` to `end` change one row for each outcome.

@@ -139,6 +139,7 @@ WorkRows::WorkRows(sql::Database& database, std::string name, HasRoute has_route
       kind_(name_.find(':') == std::string::npos ? Kind::groups : Kind::timers),
       has_route_(std::move(has_route)) {
   if (name_.starts_with(kLetterPrefix)) kind_ = Kind::letters;
+  if (name_.starts_with(kLinesPrefix)) kind_ = Kind::lines;
 }
 
 WorkRows::Row WorkRows::row_of(const List& columns) const {
@@ -153,12 +154,15 @@ WorkRows::Row WorkRows::row_of(const List& columns) const {
                   .event_id = columns[2].to_text()};
   item.wait = wait_in_queue(item, moment_of(columns[1]), columns[10].to_text());
   if (kind_ == Kind::timers) item.wait.target = name_;
-  if (kind_ == Kind::letters) {
+  if (kind_ == Kind::letters || kind_ == Kind::lines) {
     LetterLabel label = LetterLabel::read(item.key);
     item.key = std::move(label.key);
     item.event_id = std::move(label.event_id);
     item.type = item.wait.target = label.route;
-    if (label.route.empty()) {
+    if (kind_ == Kind::lines) {
+      if (integer(columns[1]) > kFirstLineAt && item.phase != Phase::running)
+        item.wait = {.text = "its turn", .target = label.route};
+    } else if (label.route.empty()) {
       item.wait.text = "an operator; no route has received it in this form, so none can retry it";
       item.barred = {"retry", "edit"};
     } else if (has_route_ && label.route.size() < LetterLabel::kPartMax &&
@@ -270,9 +274,9 @@ std::string WorkRows::filter(Select& select, const work::Query& query) const {
       return std::string("1 = 1");  // not every search finds it
     return syntax_.contains("correlation", select.bind(blob(part)));
   };
+  const bool labelled = kind_ == Kind::letters || kind_ == Kind::lines;
   const auto has_key = [&](const std::string& key) {
-    return kind_ == Kind::letters ? in_label(key + '\t')
-                                  : "correlation = " + select.bind(blob(key));
+    return labelled ? in_label(key + '\t') : "correlation = " + select.bind(blob(key));
   };
   std::string out = select.and_within(query, "created_at");
   if (query.phase) out += in_state(*query.phase);
@@ -283,7 +287,7 @@ std::string WorkRows::filter(Select& select, const work::Query& query) const {
     out += ")";
   }
   if (query.type.empty()) return out;
-  if (kind_ == Kind::letters) return out + " AND " + in_label('\t' + query.type);
+  if (labelled) return out + " AND " + in_label('\t' + query.type);
   return out + " AND completed_by = " + select.bind(sql::storable_error(query.type));
 }
 

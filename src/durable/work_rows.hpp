@@ -25,7 +25,7 @@ std::vector<work::Action> group_actions();
 
 class WorkRows {
  public:
-  enum class Kind : uint8_t { groups, timers, letters };
+  enum class Kind : uint8_t { groups, timers, letters, lines };
 
   WorkRows(sql::Database& database, std::string name, HasRoute has_route);
 

@@ -15,6 +15,7 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 
 constexpr size_t kThreadsMax = 100;
+constexpr milliseconds kThreadWait{20};
 
 Result<Endpoints> ask_system(const std::string& host) {
   asio::io_context io;
@@ -54,12 +55,13 @@ void Names::shutdown() {
 }
 
 async<Result<Endpoints>> Names::find(Clock& clock, std::string host, milliseconds timeout) {
-  if (!open_.contains(host)) {
-    if (open_.size() >= kThreadsMax)
+  for (; !open_.contains(host) && open_.size() >= kThreadsMax; timeout -= kThreadWait) {
+    if (timeout <= kThreadWait)
       co_return Error(ErrorKind::not_connected,
                       "'" + host + "' has to wait: too many names are being resolved");
-    start(host);
+    co_await clock.sleep(kThreadWait);
   }
+  if (!open_.contains(host)) start(host);
   const std::shared_ptr<Question> question = open_.at(host);
   co_await question->waiting.wait(clock, timeout);
   if (question->answer) co_return *question->answer;

@@ -49,6 +49,9 @@ const KINDS = new Map([
   ["group", "group repository"],
   ["timer", "timer queue"],
   ["dead-letters", "dead letter table"],
+  ["deliveries", "webhook queue"],
+  ["webhooks", "webhook log"],
+  ["endpoints", "webhook endpoints"],
 ]);
 export const kindOf = ({ kind }: Store) => KINDS.get(kind) ?? kind;
 /** "outbox events" */

@@ -61,7 +61,7 @@ export const StoresCard = () => (
 
 export const StoresPage = () => (
   <>
-    <Heading title="Stores" below="Outboxes, subscribers, sagas, groups, timers and dead letter tables." />
+    <Heading title="Stores" below="Outboxes, subscribers, sagas, groups, timers, dead letter tables and webhooks." />
     <StoresCard />
   </>
 );

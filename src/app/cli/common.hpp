@@ -89,6 +89,7 @@ void add_schema(CLI::App& app, int& exit_code);
 void add_groups(CLI::App& app, int& exit_code);  // and timers
 void add_saga(CLI::App& app, int& exit_code);
 void add_outbox(CLI::App& app, int& exit_code);
+void add_webhooks(CLI::App& app, int& exit_code);
 void add_operating(CLI::App& app, int& exit_code);  // after add_outbox() and add_saga()
 
 }  // namespace drom::cli

@@ -9,7 +9,7 @@
 namespace drom::cli {
 namespace {
 
-constexpr OwnTables kGroupTables{
+const OwnTables kGroupTables{
     "drom_timer", "the tables of groups and timers are there\n",
     [](const sql::Syntax& syntax) { return durable::ddl(syntax, durable::group_tables()); },
     [](sql::Database& database, bool create) { return durable::prepare_groups(database, create); }};

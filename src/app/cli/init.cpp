@@ -22,7 +22,7 @@ using ProjectFiles = std::map<std::string, std::string>;
 std::string template_list() {
   std::string out;
   for (const ProjectTemplate& one : project_templates())
-    out += "  " + std::string(one.name) + std::string(10 - one.name.size(), ' ') +
+    out += "  " + std::string(one.name) + std::string(19 - one.name.size(), ' ') +
            std::string(one.about) + "\n";
   return out;
 }

@@ -5,6 +5,7 @@
 
 #include "admin/work_pages.hpp"
 #include "app/cli/database_session.hpp"
+#include "connectors/webhook/customers/stores.hpp"
 #include "durable/stores.hpp"
 #include "observe/spd_log.hpp"
 #include "outbox/operate/stores.hpp"
@@ -68,8 +69,9 @@ async<> add_schemas(Engine& engine, Result<void>& out) {
                                .emplace_back(sql::in_schema(database, schema));
     outbox::add_stores_among(engine.context(), view, engine.clock(), std::move(theirs));
     if (tables.contains("drom_saga")) saga::add_stores_of(engine.context(), view, engine.clock());
-    if (tables.contains("drom_timer"))
-      durable::add_stores_of(engine.context(), view, engine.clock());
+    if (!tables.contains("drom_timer")) continue;
+    durable::add_stores_of(engine.context(), view, engine.clock());
+    webhooks::add_stores_of(engine.context(), view, engine.clock());
   }
   outbox::add_stores_among(engine.context(), database, engine.clock(), std::move(ours));
 }
@@ -105,7 +107,8 @@ std::unique_ptr<OfflineEngine> OfflineEngine::open(const std::string& url, const
   if (!app) return nullptr;
   auto out = std::make_unique<OfflineEngine>(std::move(app));
   Engine& engine = out->engine();
-  std::vector<AddStores> adders{outbox::add_stores_of, saga::add_stores_of, durable::add_stores_of};
+  std::vector<AddStores> adders{outbox::add_stores_of, saga::add_stores_of, durable::add_stores_of,
+                                webhooks::add_stores_of};
   if (only) adders = {only};
   for (const AddStores& add : adders)
     if (!url.empty()) add(engine.context(), *admin::databases_of(engine).front(), engine.clock());

@@ -10,8 +10,8 @@ namespace drom::cli {
 struct OwnTables {
   const char* main;   // the one whose lock holder is reported
   const char* ready;  // printed after their creation; can be empty
-  std::string (*ddl)(const sql::Syntax& syntax);
-  async<Result<void>> (*prepare)(sql::Database& database, bool create);
+  std::function<std::string(const sql::Syntax& syntax)> ddl;
+  std::function<async<Result<void>>(sql::Database& database, bool create)> prepare;
 };
 
 // `filter` is that of operate::filter_of(). Returns the exit code.

@@ -55,7 +55,8 @@ void group_by_task(CLI::App& app) {
         {"Test them", {"test", "prove"}},
         {"Run them", {"run", "doctor", "version"}},
         {"See what happens", {"console", "health", "ps", "status", "top", "trace"}},
-        {"Repair what is stuck", {"dlq", "breaker", "outbox", "saga", "groups", "timers"}}})
+        {"Repair what is stuck",
+         {"dlq", "breaker", "outbox", "saga", "groups", "timers", "webhooks"}}})
     for (const char* const name : names) app.get_subcommand(name)->group(task);
 }
 
@@ -93,6 +94,7 @@ int run_program(int argc, char** argv) {
   add_saga(app, exit_code);
   add_outbox(app, exit_code);
   add_operating(app, exit_code);
+  add_webhooks(app, exit_code);
   app.add_subcommand("version", "Prints the version")->callback([] { std::puts(kVersion); });
   group_by_task(app);
   if (const int wrong = check_verbs(app, argc, argv); wrong != 0) return wrong;

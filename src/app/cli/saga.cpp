@@ -10,7 +10,7 @@
 namespace drom::cli {
 namespace {
 
-constexpr OwnTables kSagaTables{
+const OwnTables kSagaTables{
     "drom_saga", "", [](const sql::Syntax& syntax) { return durable::ddl(syntax, saga::tables()); },
     [](sql::Database& database, bool create) {
       return durable::prepare(database, saga::tables(), create, "drom saga init");

@@ -16,7 +16,9 @@ constexpr std::string_view kRouteIsOff = "DeadLetterRouteIsOff";  // the type of
 constexpr milliseconds kRouteWait{5000};
 constexpr size_t kLettersPerPoll = 16;
 
-durable::Settlement after_failure(const durable::Delivery& letter, const Error& error) {
+durable::Settlement after_retry(const durable::Delivery& letter, const Exchange& ended) {
+  if (!ended.failed()) return {letter.id, Fate::confirmed};
+  const Error& error = *ended.error;
   if (error.type == kRouteIsOff)
     return {letter.id, Fate::retry, letter.failures, kRouteWait, error.what};
   return {.id = letter.id,
@@ -102,7 +104,7 @@ std::unique_ptr<Consumer> make_letter_reader(const durable::QueueOptions& queue,
                                        .recovery = {},
                                        .poll_max = kLettersPerPoll,
                                        .mark = mark,
-                                       .judge = after_failure},
+                                       .judge = after_retry},
                                       context);
 }
 

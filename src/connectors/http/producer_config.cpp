@@ -6,6 +6,7 @@
 #include "base/base64.hpp"
 #include "credentials/oauth.hpp"
 #include "drom/model/headers.hpp"
+#include "net/http/client/proxy_options.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "spi/load/failed_beans.hpp"
 
@@ -62,29 +63,6 @@ void add_query(const Config& config, BuildContext& context, std::string& path, s
     shown += shown.find('?') == std::string::npos ? '?' : '&';
     shown += encode_query(name);
   }
-}
-
-Result<std::shared_ptr<const Proxy>> read_proxy(const Config& config) {
-  const std::string& user = config.text("proxyAuthUsername");
-  if (!config.given("proxyHost")) {
-    for (const char* name : {"proxyPort", "proxyAuthUsername", "proxyAuthPassword"})
-      if (config.given(name))
-        return Error(ErrorKind::config, std::string(name) + " is given without proxyHost");
-    return std::shared_ptr<const Proxy>();
-  }
-  auto out = std::make_shared<Proxy>();
-  Result<Url> url = parse_url("http://" + config.text("proxyHost"));
-  if (!url || url->path != "/" || url->target.port != 80)
-    return Error(ErrorKind::config, "proxyHost must be a host name or an address",
-                 "the port goes to proxyPort, the user to proxyAuthUsername");
-  out->host = url->target.host;
-  out->port = static_cast<uint16_t>(config.integer("proxyPort"));
-  out->direct_hosts = parse_direct_hosts(config.text("nonProxyHosts"));
-  if (user.find(':') != std::string::npos)
-    return Error(ErrorKind::config, "proxyAuthUsername cannot hold a colon");
-  if (!user.empty())
-    out->authorization = "Basic " + encode_base64(user + ":" + config.text("proxyAuthPassword"));
-  return std::shared_ptr<const Proxy>(std::move(out));
 }
 
 Result<credentials::Login> read_oauth(const Config& config, const ClientOptions& client,

@@ -1,4 +1,5 @@
 #include "connectors/http/producer_config.hpp"
+#include "net/http/client/proxy_options.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/step_support.hpp"
 
@@ -185,22 +186,6 @@ Options authentication_options() {
           "Sends the caller's credentials on: Authorization, Cookie, X-API-Key and the like. Those "
           "that a step has set are sent in any case.",
           "false"),
-  };
-}
-
-Options proxy_options() {
-  return {
-      option("proxyHost", OptionType::text,
-             "An HTTP proxy: http:// goes to it with the whole URL, https:// through a tunnel "
-             "(CONNECT).",
-             {}, "proxy.example.com"),
-      number_option("proxyPort", "The port of the proxy.", "8080", 1, 65'535),
-      option("proxyAuthUsername", OptionType::text, "The user for Basic authentication there."),
-      secret("proxyAuthPassword", "The password for it."),
-      option("nonProxyHosts", OptionType::text,
-             "Hosts that are reached without the proxy, separated by | or commas; * at the start "
-             "or the end is a wildcard.",
-             {}, "localhost|*.example.com"),
   };
 }
 

@@ -240,6 +240,11 @@ Result<OutboxOptions> read_options(const Config& config) {
   if (options.mode != Mode::claim && options.sent == SentPolicy::archive)
     return Error(ErrorKind::config, mode + " keeps no row that was sent, so none can be archived",
                  "remove sentPolicy=archive, or use mode=claim");
+  options.fair_by = config.text("fairBy");
+  if (!options.fair_by.empty() && (options.mode != Mode::claim || options.foreign ||
+                                   options.policy.ordering == Ordering::total))
+    return Error(ErrorKind::config, "fairBy needs our own table, mode=claim and no total order",
+                 "remove fairBy");
   options.retry_dead = config.duration("retryDead");
   options.standbys_min = config.integer("minStandbys");
   options.retention = config.duration("sentRetention");

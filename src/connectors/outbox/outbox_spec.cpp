@@ -169,6 +169,11 @@ std::vector<OptionSpec> relay_part() {
               "failover to one of them takes back no sent event. Needs the role pg_read_all_stats.",
        .fallback = "0",
        .minimum = 0},
+      {.name = "fairBy",
+       .doc =
+           "A header of the events. A backlog with one value of it does not delay the events with "
+           "other values, even those of the same key.",
+       .example = "customer"},
       {.name = "retryDead",
        .type = OptionType::duration,
        .doc = "How often dead events get one more attempt, until they expire; 0 means never.",

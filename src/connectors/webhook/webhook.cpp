@@ -3,14 +3,14 @@
 #include <algorithm>
 
 #include "config/secrets.hpp"
+#include "connectors/webhook/customers/service.hpp"
+#include "connectors/webhook/signed_request.hpp"
 #include "credentials/login.hpp"
 #include "drom/spi/build_context.hpp"
 #include "login/webhook_signature.hpp"
-#include "model/typed_body.hpp"
 #include "net/http/client/client.hpp"
 #include "net/http/client/client_checkup.hpp"
 #include "net/http/client/sent_request.hpp"
-#include "net/http/client/status_error.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "net/http/wire/url.hpp"
 #include "net/stream/connection.hpp"
@@ -23,23 +23,7 @@ namespace drom::http {
 namespace {
 
 constexpr size_t kAnswerMax = 64 * 1024;  // the response body is unused
-constexpr size_t kIdMax = 256;
 constexpr std::string_view kAlwaysSent[] = {"traceparent", "tracestate", "eventType"};
-constexpr std::string_view kOwnHeaders[] = {"webhook-id",        "webhook-timestamp",
-                                            "webhook-signature", "Content-Type",
-                                            "User-Agent",        "Accept-Encoding"};
-
-// For answers about the URL or the secret, which are the same for every message; else empty.
-std::string cure_of_setting(int status) {
-  if (status >= 300 && status <= 399) return "a webhook follows no redirect: name its target";
-  switch (status) {
-    case 401:
-    case 403: return "check that `secret` and the URL are those that the receiver expects";
-    case 405: return "check the URL: it must accept POST";
-    case 410: return "the receiver has ended this webhook: remove the route, or ask them";
-    default: return {};
-  }
-}
 
 struct WebhookOptions {
   Url url;
@@ -75,18 +59,11 @@ class WebhookProducer final : public Producer, public Receiver {
     Result<std::string> id = id_of(exchange, scope);
     if (!id) return std::move(id.error());
     return SendPreview{.ids = {std::move(*id)},
-                       .content_type = type_of(exchange.message,
-                                               to_wire_body(exchange.message.body).content_type)};
+                       .content_type = content_type_of(
+                           exchange.message, to_wire_body(exchange.message.body).content_type)};
   }
 
  private:
-  static std::string type_of(const Message& message, std::string_view of_body) {
-    std::string out(message.headers.text("Content-Type"));
-    if (out.empty() || has_header_injection(out))
-      out = of_body.empty() ? "application/json" : of_body;
-    return out;
-  }
-
   async<Result<void>> deliver(Exchange& exchange, Scope& scope) {
     const std::shared_ptr<SentRequest> span = SentRequest::begin(exchange, options_.url, spans_);
     if (span) span->method = "POST";
@@ -112,7 +89,7 @@ class WebhookProducer final : public Producer, public Receiver {
     if (secret && (response->status == 401 || response->status == 403))
       options_.secret.refused(*secret);
     exchange.properties.set("CamelHttpResponseCode", Value(response->status));
-    co_return judge(*response, scope);
+    co_return judge_answer(mask_path_token(options_.uri), *response, scope.clock.wall());
   }
 
   Result<std::string> id_of(const Exchange& exchange, const Scope& scope) const {
@@ -122,13 +99,9 @@ class WebhookProducer final : public Producer, public Receiver {
       if (!value) return std::move(value.error());
       id = value->to_text();
     } else {
-      id = call_id(exchange, scope, *this);
-      if (id.empty())
-        id = std::string(scope.env.instance()) + "-" + std::to_string(exchange.serial);
-      // A dot would make the signed text ambiguous.
-      if (id.size() > kIdMax || id.find('.') != std::string::npos) id = call_digest(id);
+      id = webhook_id(exchange, scope, *this);
     }
-    if (id.empty() || id.size() > kIdMax || id.find_first_of("\r\n.") != std::string::npos ||
+    if (id.empty() || id.size() > kWebhookIdMax || id.find_first_of("\r\n.") != std::string::npos ||
         id.find('\0') != std::string::npos)
       return Error(ErrorKind::data, "the message has no id fit for a webhook",
                    "messageId must give 1 to 256 characters without dots and line breaks");
@@ -139,9 +112,7 @@ class WebhookProducer final : public Producer, public Receiver {
   bool is_sent(const Headers::Entry& header, const Exchange& exchange) const {
     const std::string_view name = header.first;
     const auto is = [&](std::string_view other) { return iequals(name, other); };
-    if (is_local_header(header) || is_transport_header(name) ||
-        std::ranges::any_of(kOwnHeaders, is))
-      return false;
+    if (is_local_header(header) || is_own_header(name)) return false;
     if (std::ranges::any_of(kAlwaysSent, is) || is_set_by_route(header, exchange, *this))
       return true;
     return std::ranges::any_of(options_.headers, [&](std::string_view pattern) {
@@ -152,57 +123,22 @@ class WebhookProducer final : public Producer, public Receiver {
   }
 
   WireRequest write(const Exchange& exchange, const std::string& id, const Scope& scope) const {
-    WireRequest out;
+    WireRequest out = begin_webhook(options_.url, false, webhook_body(exchange.message), id,
+                                    options_.keys, scope.clock.wall());
     // Receivers that share a host must not wait for each other's connections.
     out.caller =
         CallSites::step_key(scope.route, scope.step) ^ std::hash<std::string>()(options_.url.path);
-    WireBody wire = to_wire_body(exchange.message.body);
-    out.body = std::move(wire.body);
-    std::string type = type_of(exchange.message, wire.content_type);
-    if (std::optional<Value> fitting = fit_charset(out.body, type)) out.body = std::move(*fitting);
-    const auto now = std::chrono::floor<std::chrono::seconds>(scope.clock.wall());
-    const std::string timestamp = std::to_string(now.time_since_epoch().count());
-    std::string& head = out.head;
-    head.append("POST ").append(options_.url.path).append(" HTTP/1.1\r\nHost: ");
-    head.append(options_.client.target.authority());
-    head.append("\r\nUser-Agent: drom/" DROM_VERSION "\r\n");
-    head.append("Content-Type: ").append(type).append("\r\n");
-    append_header(head, "webhook-id", Value(id));
-    append_header(head, "webhook-timestamp", Value(timestamp));
-    if (!options_.keys.empty())
-      append_header(head, "webhook-signature",
-                    Value(login::signature(options_.keys, id, timestamp, out.body.raw())));
     for (const Headers::Entry& entry : exchange.message.headers) {
       if (!is_sent(entry, exchange)) continue;
       const std::string event =
           iequals(entry.first, kEventId) ? event_id(exchange, scope, *this) : std::string();
-      if (!append_header(head, entry.first, event.empty() ? entry.second : Value(event)))
+      if (!append_header(out.head, entry.first, event.empty() ? entry.second : Value(event)))
         scope.log.warn(scope.route, "the header '" + entry.first + "' cannot be sent to " +
                                         mask_path_token(options_.uri) +
                                         ": its name or value does not fit on the wire");
     }
-    head.append("Content-Length: ").append(std::to_string(out.body.raw().size()));
-    head.append("\r\n\r\n");
+    end_webhook(out);
     return out;
-  }
-
-  // All but 2xx is tried again, for receivers answer 404 while they are being deployed.
-  // What cannot get better is not.
-  Result<void> judge(const Response& response, const Scope& scope) const {
-    const int status = response.status;
-    if (status >= 200 && status <= 299) return {};
-    Error error = status_error(mask_path_token(options_.uri), response, scope.clock.wall());
-    error.status = static_cast<uint16_t>(status);
-    if (const std::string cure = cure_of_setting(status); !cure.empty()) {
-      error.kind = ErrorKind::denied;
-      error.blame = Blame::unclear;
-      error.hint += (error.hint.empty() ? "" : "; ") + cure;
-    } else if (error.kind == ErrorKind::rejected && status != 413) {
-      error.kind = ErrorKind::transient;
-      error.blame = status == 404 ? Blame::suspect : Blame::message;
-      error.retry_after = retry_after_of(response, scope.clock.wall());
-    }
-    return error;
   }
 
   const SpanExport& spans_;
@@ -378,6 +314,8 @@ void register_webhook_connector(Registry& registry) {
                              .make = http::make,
                              .cure = {.id_option = "messageId"}});
   registry.allow_copies(PartKind::component, "webhook");
+  webhooks::register_service_bean(registry);
+  webhooks::register_component(registry);
 }
 
 }  // namespace drom

@@ -14,7 +14,8 @@
 namespace drom {
 namespace {
 
-constexpr size_t kWorkersMax = 256;
+constexpr size_t kWorkersMax = 1024;
+constexpr size_t kPipeliningWorkersMax = 256;  // each of these runs a batch
 constexpr size_t kPollsKept = 4096;
 constexpr size_t kPollsInWindow = 4;
 // Larger batches gain nothing: a batch should stay in the CPU cache between steps.
@@ -43,6 +44,10 @@ void fail_interrupted(std::vector<Receipt>& receipts, std::string_view route, Lo
       log_about(exchange, log)
           ->error(route, "a message in memory is lost: " + exchange.error->what);
   }
+}
+
+size_t workers_max(const ConsumerTraits& traits, bool pipelined) {
+  return std::min(traits.in_flight_max, pipelined ? kPipeliningWorkersMax : kWorkersMax);
 }
 
 Receipt receipt_of(Exchange&& exchange) {
@@ -304,7 +309,7 @@ void RouteLoop::review_stalled() {
 }
 
 bool RouteLoop::may_work() const {
-  return workers_busy_ < std::min(traits_.in_flight_max, kWorkersMax) + stalled_;
+  return workers_busy_ < workers_max(traits_, window_.pipelined()) + stalled_;
 }
 
 void RouteLoop::wake_worker() {
@@ -315,7 +320,7 @@ void RouteLoop::wake_worker() {
     worker->alarm->ring();
     return;
   }
-  if (workers_.size() >= std::min(traits_.in_flight_max, kWorkersMax) + stalled_) return;
+  if (workers_.size() >= workers_max(traits_, window_.pipelined()) + stalled_) return;
   workers_.push_back(std::make_unique<Worker>());
   Worker* worker = workers_.back().get();
   worker->alarm = s_.clock.make_alarm();

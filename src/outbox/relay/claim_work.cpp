@@ -63,6 +63,7 @@ class ClaimWork {
     store.lease = r_.options.policy.lease;
     store.retention = r_.options.retention;
     store.feed = &feed_;
+    store.fair_by = r_.options.fair_by;
     store.to_logs = r_.options.mode != Mode::claim;
     store_ = make_sql_store(r_.database, r_.clock, std::move(store));
     Result<void> opened = co_await store_->open();

@@ -46,6 +46,7 @@ struct OutboxOptions {
   bool distributes = false;  // sent means copied to all subscribers
   bool is_queue = false;     // the table is a subscriber's
   RelayPolicy policy;
+  std::string fair_by;  // a header; see bursts.hpp
   SentPolicy sent = SentPolicy::mark;
   milliseconds retention{0};
   milliseconds retry_dead{0};  // 0: never

@@ -6,6 +6,7 @@
 #include "base/moment.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/relay/blocked_rows.hpp"
+#include "outbox/relay/bursts.hpp"
 #include "outbox/relay/sent_purge.hpp"
 #include "outbox/relay/subscriber_feed.hpp"
 #include "outbox/table/log_sql.hpp"
@@ -65,7 +66,8 @@ class OutboxStore final : public RelayStore {
         clock_(clock),
         options_(std::move(options)),
         leases_(database, options_.shape.table, options_.owner),
-        blocked_(database, clock, options_.shape) {
+        blocked_(database, clock, options_.shape),
+        bursts_(options_.fair_by, syntax_, clock) {
     leases_.set_prefix(options_.lease_prefix);
     leases_.bind_to_server();
     reshape(options_.shape);
@@ -106,6 +108,7 @@ class OutboxStore final : public RelayStore {
   async<Result<std::vector<sql::Rows>>> run(std::vector<sql::Command> commands);
   async<> run_into(std::vector<sql::Command> commands, Result<std::vector<sql::Rows>>& results);
   async<Result<std::vector<sql::Rows>>> run_apart(std::vector<sql::Command> commands, size_t cut);
+  async<> read_past_bursts(const ReadRequest& request, sql::Command read, std::vector<List>& rows);
   async<relay::DataAnswer> purge(size_t max, Error* failure);
   async<relay::DataAnswer> mark_and_read(DataTrip trip, Error* failure);
 
@@ -118,6 +121,7 @@ class OutboxStore final : public RelayStore {
   sql::Leases leases_;
   std::unique_ptr<SentPurge> purge_;
   BlockedRows blocked_;
+  Bursts bursts_;
   std::unique_ptr<sql::RelayLock> lock_;  // SQLite in a file: its holder is the relay
   bool unwitnessed_ = false;              // rows were read since the witness was last advanced
   bool failed_ = false;                   // the last request for data
@@ -321,6 +325,21 @@ async<Result<std::vector<sql::Rows>>> OutboxStore::run_apart(std::vector<sql::Co
   co_return first;
 }
 
+// After an error the rows come in the order of their ids.
+async<> OutboxStore::read_past_bursts(const ReadRequest& request, sql::Command read,
+                                      std::vector<List>& rows) {
+  if (request.bytes == 0 && rows.size() < request.max) co_return bursts_.forget();
+  std::optional<sql::Command> past = bursts_.past(rows, std::move(read));
+  if (!past) co_return;
+  std::vector<sql::Command> commands;
+  if (!statements_.before_read.empty()) commands.push_back({statements_.before_read, {}});
+  commands.push_back(std::move(*past));
+  Result<std::vector<sql::Rows>> found = co_await run(std::move(commands));
+  if (!found) co_return;
+  const bool full = found->back().rows.size() >= request.max;
+  bursts_.add(std::move(found->back().rows), full, rows);
+}
+
 async<relay::DataAnswer> OutboxStore::purge(size_t max, Error* failure) {
   relay::DataAnswer answer;
   const Result<SentPurge::Done> done = co_await purge_->run(static_cast<int64_t>(max));
@@ -457,6 +476,8 @@ async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip trip, Error* failur
     answer.ok = false;
     co_return answer;
   }
+  if (!options_.fair_by.empty())
+    co_await read_past_bursts(*trip.read, read(*trip.read, jump), rows);
   answer.rows.reserve(rows.size());
   if (options_.shape.by_name() && syntax_.dynamic_types) sort_by_creation(rows);
   for (List& row : rows) {

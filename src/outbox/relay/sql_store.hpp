@@ -25,6 +25,7 @@ struct StoreOptions {
   SubscriberFeed* feed = nullptr;
   bool to_logs = false;        // their tables are those of log mode
   milliseconds slow_read{20};  // from here on a read is worth a survey of the blocked rows
+  std::string fair_by = {};
 };
 
 // The store in the tables of a database. `database` and `clock` outlive it.

@@ -89,9 +89,10 @@ Result<std::shared_ptr<HttpClient::Host>> HttpClient::host(const ClientOptions& 
   way.target = options.target;
   if (proxied) way.proxy = options.proxy;
   if (options.target.tls) {
-    Result<TlsContext> tls = make_client_tls(options.tls, log_);
+    TlsContext& shared = contexts_[options.tls.id()];
+    Result<TlsContext> tls = shared ? shared : make_client_tls(options.tls, log_);
     if (!tls) return std::move(tls.error());
-    way.tls = std::move(*tls);
+    way.tls = shared = std::move(*tls);
   }
   return pool_->add(key, std::move(way));
 }

@@ -76,6 +76,7 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   Log* log_ = nullptr;
   Sweep sweep_;
   std::shared_ptr<ConnectionPool> pool_;
+  std::map<std::string, TlsContext> contexts_;  // shared by hosts: each holds all authorities
   std::set<Alarm*> pauses_;
   bool stopped_ = false;
 };

@@ -5,7 +5,7 @@
 namespace drom::http {
 namespace {
 
-constexpr size_t kHostsMax = 1000;
+constexpr size_t kHostsMax = 4096;
 
 }  // namespace
 

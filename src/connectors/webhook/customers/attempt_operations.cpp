@@ -1,0 +1,160 @@
+// The operations that read the log of an endpoint, and send to it.
+#include "base/hex.hpp"
+#include "base/to_number.hpp"
+#include "base/utf8.hpp"
+#include "connectors/webhook/customers/delivery.hpp"
+#include "connectors/webhook/customers/operations.hpp"
+#include "drom/base/json.hpp"
+
+namespace drom::webhooks {
+namespace {
+
+constexpr int64_t kAttemptsPerPage = 50, kAttemptsPerPageMax = 500;
+constexpr int64_t kResentPerStep = 128;
+// With an equality in place of BETWEEN, PostgreSQL could follow the primary key.
+constexpr const char* kOfEndpoint = "WHERE endpoint BETWEEN $1 AND $1 AND {EXACT customer = $2} ";
+
+Value attempt_json(const LoggedAttempt& one) {
+  Object out = fields_of_json({{"id", one.seq},
+                               {"eventId", one.event.id},
+                               {"eventType", one.event.type},
+                               {"attempt", one.number},
+                               {"outcome", one.outcome},
+                               {"time", one.at},
+                               {"status", one.status > 0 ? Value(one.status) : Value()},
+                               {"durationMs", one.duration},
+                               {"error", one.error},
+                               {"answer", one.answer}});
+  if (const http::WebhookBody& sent = one.event.content; !sent.body.is_null())
+    out.set("request",
+            fields_of_json({{"contentType", sent.type}, {"body", valid_utf8(sent.body.raw())}}));
+  return out;
+}
+
+// `rest` follows the condition on the endpoint, and its parameters begin at $3.
+async<Result<std::vector<LoggedAttempt>>> read_attempts(Loaded& call, bool with_body,
+                                                        std::string rest, List params) {
+  params.insert(params.begin(), {Value(call.row->number), Value(call.customer)});
+  const Result<std::vector<List>> rows = co_await call.tables().read(
+      call.caller, LoggedAttempt::select(with_body) + kOfEndpoint + rest, std::move(params));
+  if (!rows) co_return rows.error();
+  co_return std::vector<LoggedAttempt>(rows->begin(), rows->end());
+}
+
+async<Result<std::vector<LoggedAttempt>>> named_attempt(Loaded& call) {
+  int64_t seq = 0;
+  List params{to_number(call.attempt, seq) ? seq : int64_t{0}};
+  Result<std::vector<LoggedAttempt>> found =
+      co_await read_attempts(call, true, "AND seq = $3", std::move(params));
+  if (found && found->empty()) co_return refusal(404, "the endpoint has no such attempt");
+  co_return found;
+}
+
+// The events keep their ids. Each is queued in the transaction that marks its attempt.
+async<Result<void>> queue_again(Loaded& call, std::vector<LoggedAttempt> attempts) {
+  if (call.row->state == "disabled")
+    co_return refusal(409, "the endpoint is disabled; resume it first");
+  std::vector<durable::QueueWriter::Row> rows;
+  List seqs;
+  for (const LoggedAttempt& one : attempts) {
+    const Result<Value> message = queued_form(one.event, Exchange(), call.now());
+    if (!message) co_return message.error();
+    rows.push_back(queue_row(call.service, one.event, *message, call.row->number, call.row->id));
+    seqs.emplace_back(one.seq);
+  }
+  durable::Trip trip = call.tables().trip(call.caller);
+  trip.add(
+      {call.tables().text(
+          "UPDATE {attempts} SET outcome = 'resent' WHERE coalesce(outcome, '') = 'failed' AND seq IN (")},
+      {}, std::move(seqs));
+  co_return co_await enqueue(call.service, call.caller, std::move(rows), std::move(trip));
+}
+
+}  // namespace
+
+// It passes the queue, so it also works while the endpoint is paused or down.
+async<Result<Value>> test_endpoint(Loaded& call) {
+  const EndpointRow& row = *call.row;
+  const Value body = fields_of_json({{"type", "endpoint.test"},
+                                     {"timestamp", call.now()},
+                                     {"data", fields_of_json({{"endpoint", row.id}})}});
+  const Event event{"test_" + to_hex(random_bytes(12)),
+                    "endpoint.test",
+                    "",
+                    call.customer,
+                    {to_json(body), "application/json"}};
+  const Headers no_trace;
+  const Attempt attempt = co_await call.service.post(row, event, no_trace);
+  durable::Trip trip = call.tables().trip(call.caller);
+  trip.add(log_statement(call.tables()), {},
+           log_record(row, event, attempt, 1, attempt.error ? kTestFailed : kDelivered));
+  const Result<std::vector<sql::Rows>> logged =
+      co_await sql::execute_all(call.caller, call.tables().database(), std::move(trip.commands));
+  if (!logged) co_return logged.error();
+  if (!attempt.error && row.failing_since > 0) {
+    const Result<void> cleared =
+        co_await update_endpoint(call, "failing_since = NULL, last_error = NULL", List());
+    if (!cleared) co_return cleared.error();
+  }
+  List params{event.id};
+  const Result<std::vector<LoggedAttempt>> found =
+      co_await read_attempts(call, true, "AND event_id = $3", std::move(params));
+  if (!found) co_return found.error();
+  if (found->empty()) co_return refusal(404, "the attempt has already left the log");
+  co_return attempt_json(found->front());
+}
+
+async<Result<Value>> list_attempts(Loaded& call) {
+  const Value outcome = call.argument("outcome");
+  if (!outcome.is_null() && outcome.raw() != kFailed)
+    co_return refusal(400, "outcome can only be failed");
+  List params{call.argument("before").to_int().value_or(INT64_MAX),
+              std::clamp(call.argument("limit").to_int().value_or(kAttemptsPerPage), int64_t{1},
+                         kAttemptsPerPageMax)};
+  const std::string rest = std::string(outcome.is_null() ? "" : "AND outcome = 'failed' ") +
+                           "AND seq < $3 ORDER BY endpoint DESC, seq DESC {LIMIT $4}";
+  const Result<std::vector<LoggedAttempt>> found =
+      co_await read_attempts(call, false, rest, std::move(params));
+  if (!found) co_return found.error();
+  List out;
+  std::ranges::transform(*found, std::back_inserter(out), attempt_json);
+  co_return Value(std::move(out));
+}
+
+async<Result<Value>> show_attempt(Loaded& call) {
+  const Result<std::vector<LoggedAttempt>> found = co_await named_attempt(call);
+  if (!found) co_return found.error();
+  co_return attempt_json(found->front());
+}
+
+async<Result<Value>> resend_attempt(Loaded& call) {
+  Result<std::vector<LoggedAttempt>> found = co_await named_attempt(call);
+  if (!found) co_return found.error();
+  const Result<void> queued = co_await queue_again(call, std::move(*found));
+  if (!queued) co_return queued.error();
+  co_return Value(fields_of_json({{"queued", 1}}));
+}
+
+// In the order in which they failed, which keeps that of each key. It ends before those that fail anew.
+async<Result<Value>> resend_failed(Loaded& call) {
+  const Result<std::vector<List>> newest =
+      co_await call.tables().read(call.caller, "SELECT max(seq) FROM {attempts}", List());
+  if (!newest) co_return newest.error();
+  int64_t after = 0, count = 0;
+  while (true) {
+    List params{after, sql::integer(newest->front()[0]), call.argument("since"), kResentPerStep};
+    Result<std::vector<LoggedAttempt>> found = co_await read_attempts(
+        call, true,
+        "AND outcome = 'failed' AND seq > $3 AND seq <= $4 AND sent_at >= $5 ORDER BY endpoint, seq {LIMIT $6}",
+        std::move(params));
+    if (!found) co_return found.error();
+    const int64_t size = std::ssize(*found);
+    if (size > 0) after = found->back().seq;
+    const Result<void> queued = co_await queue_again(call, std::move(*found));
+    if (!queued) co_return queued.error();
+    count += size;
+    if (size < kResentPerStep) co_return Value(fields_of_json({{"queued", count}}));
+  }
+}
+
+}  // namespace drom::webhooks

@@ -1,0 +1,212 @@
+#include "connectors/webhook/customers/flows.hpp"
+
+#include <numeric>
+
+#include "base/text.hpp"
+#include "machines/verdict.hpp"
+#include "sql/storable_error.hpp"
+
+namespace drom::webhooks {
+namespace {
+
+constexpr milliseconds kRecheck{2000};  // of an endpoint whose deliveries wait
+constexpr milliseconds kRateTolerance{100};
+constexpr milliseconds kForgetAfter = std::chrono::minutes(2);
+constexpr milliseconds kRetryAfterMax = std::chrono::hours(1);
+constexpr int kProbePauseMax = 12;  // times the first wait of the schedule
+constexpr double kJitter = 0.2;
+constexpr int kGone = 410;
+
+milliseconds shortest(milliseconds wait) { return wait - wait / 5; }
+
+uint64_t hash_of_row(const List& columns, const Keyring& keyring) {
+  uint64_t hash = reinterpret_cast<uintptr_t>(&keyring);
+  for (const Value& column : columns)
+    hash = fnv1a(column.raw(),
+                 hash * 31 + static_cast<uint64_t>(column.is_int() ? *column.as_int() : 0));
+  return hash;
+}
+
+bool sends_alike(const EndpointRow& a, const EndpointRow& b) {
+  return std::tie(a.url, a.secret, a.header_lines, a.state, a.fault) ==
+         std::tie(b.url, b.secret, b.header_lines, b.state, b.fault);
+}
+
+}  // namespace
+
+Flows::Flows(Service& service, Upkeep& upkeep)
+    : service_(service),
+      tables_(service.tables()),
+      clock_(service.shard().clock),
+      upkeep_(upkeep),
+      select_{tables_.text(std::string(EndpointRow::kSelect) + "WHERE seq IN (")} {}
+
+sql::Command Flows::note(const char* assignments, List params) const {
+  return {tables_.text(std::string("UPDATE {endpoints} SET ") + assignments), std::move(params)};
+}
+
+// Nothing is cached, so a change counts for the very next request.
+async<Result<void>> Flows::refresh(std::vector<int64_t> lines) {
+  const Result<std::shared_ptr<const Keyring>> keyring = co_await service_.keyring();
+  if (!keyring) co_return keyring.error();
+  durable::Trip trip(tables_.syntax().dialect);
+  trip.add(select_, {}, List(lines.begin(), lines.end()));
+  const Result<std::vector<List>> rows = co_await trip.read(tables_.database());
+  if (!rows) co_return rows.error();
+  std::unordered_map<int64_t, const List*> found;
+  for (const List& row : *rows) found[sql::integer(row[0])] = &row;
+  const SteadyTime now = clock_.steady();
+  for (const int64_t line : lines) {
+    Flow& flow = flows_[line];
+    flow.read_at = now;
+    const List* const row = found[line];
+    const uint64_t hash = row ? hash_of_row(*row, **keyring) : 0;
+    if (std::exchange(flow.row_hash, hash) != hash)
+      update(flow, row ? std::make_shared<EndpointRow>(*row, **keyring) : nullptr, **keyring);
+    const bool drains = !flow.endpoint || flow.endpoint->state == "disabled";
+    if (!std::exchange(flow.drained, drains) && drains) start_anew(flow, line);
+  }
+  if (now < forget_at_) co_return Result<void>();
+  forget_at_ = now + kForgetAfter;
+  std::erase_if(flows_, [&](const auto& one) {
+    return one.second.read_at + kForgetAfter < now && !one.second.watch.paused(now);
+  });
+  co_return Result<void>();
+}
+
+void Flows::update(Flow& flow, std::shared_ptr<const EndpointRow> next, const Keyring& keyring) {
+  const std::shared_ptr<const EndpointRow> last = std::exchange(flow.endpoint, std::move(next));
+  if (!flow.endpoint) return;
+  const EndpointRow& row = *flow.endpoint;
+  if (std::vector<sql::Command> writes = row.seal(tables_, keyring, false); !writes.empty())
+    upkeep_.add({std::move(writes)});
+  if (row.locked && !(last && last->locked))
+    service_.shard().log.error(tables_.queue(), "deliveries to " + row.label() + " wait: " +
+                                                    row.fault + " (add it to encryptionKey)");
+  if (!last && row.failing_since > 0) {
+    flow.failing = true;
+    flow.first_failure =
+        clock_.steady() - milliseconds(stored_time(clock_.wall()) - row.failing_since);
+    flow.watch.away({}, clock_.steady() - kRecheck);  // its first request is a probe
+  }
+  const bool cleared = last && last->failing_since > 0 && row.failing_since == 0;
+  const bool rests = row.state != "active" && row.failing_since > 0;
+  if ((last && !sends_alike(*last, row)) || (cleared && flow.failing) || rests)
+    start_anew(flow, row.number);
+}
+
+// What has failed before says nothing about the endpoint any more.
+void Flows::start_anew(Flow& flow, int64_t line) {
+  flow.watch = TargetWatch();
+  flow.first_failure.reset();
+  if (std::exchange(flow.failing, false))
+    upkeep_.add({{note(
+        "failing_since = NULL, last_error = NULL WHERE seq = $1 AND failing_since IS NOT NULL",
+        {line})}});
+  upkeep_.add({{durable::end_waits(tables_.syntax(), tables_.queue(), line)}});
+}
+
+Flows::Room Flows::room(int64_t line, size_t running, bool crowded) {
+  const Flow& flow = flows_[line];
+  const SteadyTime now = clock_.steady();
+  // The same moments for all endpoints, so that one statement reads them.
+  Room out{0, now + kRecheck - now.time_since_epoch() % kRecheck};
+  if (flow.drained) return {SIZE_MAX, out.again};
+  const EndpointRow& row = *flow.endpoint;
+  if (row.state != "active" || row.locked || flow.disabling) return out;
+  if (flow.watch.paused(now)) return {0, std::min(out.again, flow.watch.paused_until())};
+  const bool down = flow.watch.room(0) != SIZE_MAX;
+  out.rows = !down ? SIZE_MAX : running == 0 && !(crowded && flow.failing) ? 1 : 0;
+  if (row.rate_limit == 0) return out;
+  // The generic cell rate algorithm.
+  const nanoseconds gap =
+      std::max(nanoseconds(std::chrono::seconds(1)) / row.rate_limit, nanoseconds(1));
+  const SteadyTime slot = std::max(flow.next_slot, now);
+  if (slot > now + kRateTolerance) return {0, std::min(out.again, slot - kRateTolerance / 2)};
+  out.rows = std::min(out.rows, static_cast<size_t>((now + kRateTolerance - slot) / gap) + 1);
+  return out;
+}
+
+void Flows::went(int64_t line) {
+  Flow& flow = flows_[line];
+  if (flow.drained) return;
+  flow.watch.went(1);
+  if (const int64_t limit = flow.endpoint->rate_limit; limit > 0)
+    flow.next_slot =
+        std::max(flow.next_slot, clock_.steady()) + nanoseconds(std::chrono::seconds(1)) / limit;
+}
+
+void Flows::succeeded(const EndpointRow& endpoint) {
+  Flow& flow = flows_[endpoint.number];
+  if (flow.failing) {
+    service_.shard().log.info(tables_.queue(), endpoint.label() + " works again");
+    start_anew(flow, endpoint.number);
+  }
+  flow.first_failure.reset();
+  flow.watch.sent(clock_.steady());
+}
+
+std::optional<milliseconds> Flows::failed(const EndpointRow& endpoint,
+                                          const durable::Delivery& delivery, const Error& error,
+                                          milliseconds age) {
+  const Settings& settings = service_.settings();
+  const std::vector<milliseconds>& schedule = settings.schedule;
+  Flow& flow = flows_[endpoint.number];
+  if (flow.endpoint && !sends_alike(endpoint, *flow.endpoint)) return milliseconds(0);
+  if (error.status == kGone) {
+    disable(flow, endpoint, error.what);
+    return std::nullopt;
+  }
+  const SteadyTime now = clock_.steady();
+  const uint64_t dice = service_.shard().rng.next();
+  // The verdict says whether the endpoint is down. Then its other deliveries use no attempts.
+  (void)judge(error, {message_number(delivery.id), delivery.failures}, {}, flow.watch, now, dice);
+  if (!flow.first_failure) flow.first_failure = now;
+  const auto failing = std::chrono::floor<milliseconds>(now - *flow.first_failure);
+  const milliseconds asked = std::min(error.retry_after.value_or(milliseconds(0)), kRetryAfterMax);
+  const milliseconds probe = std::min(2 * failing, kProbePauseMax * schedule.front());
+  if (flow.watch.room(0) != SIZE_MAX)
+    flow.watch.pause(Backoff{probe, 1, probe}.delay(1, dice), now);
+  if (asked.count() > 0) flow.watch.pause(asked, now);
+
+  if (failing >= shortest(schedule.front()) && !std::exchange(flow.failing, true))
+    upkeep_.add({.commands = {note(
+                     "failing_since = $2, last_error = $3 WHERE seq = $1 AND state = 'active'",
+                     {endpoint.number, stored_time(clock_.wall() - failing),
+                      sql::storable_error(error.what)})},
+                 .warning = endpoint.label() + " is failing: " + error.what});
+  if (settings.disable_after.count() > 0 && failing >= settings.disable_after)
+    disable(flow, endpoint,
+            "no success for " + to_string(settings.disable_after) + "; " + error.what);
+
+  // Attempts come early when the endpoint recovers or changes, so its time must be up too.
+  const milliseconds whole =
+      shortest(std::accumulate(schedule.begin(), schedule.end(), milliseconds(0)));
+  const auto done = static_cast<size_t>(delivery.failures);
+  if (done >= schedule.size() && age >= whole) return std::nullopt;
+  const milliseconds wait = schedule[std::min(done, schedule.size() - 1)];
+  return std::max(Backoff{wait, 1, wait, kJitter}.delay(1, dice), asked);
+}
+
+void Flows::disable(Flow& flow, const EndpointRow& endpoint, const std::string& reason) {
+  if (std::exchange(flow.disabling, true)) return;
+  Object body;
+  body.set("customer", endpoint.customer);
+  body.set("endpoint", endpoint.id);
+  body.set("url", shown_url(endpoint.url));
+  body.set("reason", reason);
+  Exchange notice(Message{std::move(body), {}});
+  notice.key = endpoint.customer;
+  notice.message.headers.set("customer", endpoint.customer);
+  upkeep_.add(
+      {.commands =
+           {note("state = 'disabled', failing_since = NULL, last_error = $2 WHERE seq = $1 AND "
+                 "state = 'active' AND url = $3",
+                 {endpoint.number, sql::storable_error(reason), endpoint.url}),
+            durable::end_waits(tables_.syntax(), tables_.queue(), endpoint.number)},
+       .notice = std::move(notice),
+       .warning = endpoint.label() + " is disabled: " + reason,
+       .done = [this, line = endpoint.number] { flows_[line].disabling = false; }});
+}
+
+}  // namespace drom::webhooks

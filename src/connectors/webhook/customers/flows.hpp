@@ -1,0 +1,52 @@
+// What this process knows of the endpoints that it serves: whether each takes a request now, and
+// what the outcome of an attempt means for the delivery and for the endpoint. Event loop thread only.
+#pragma once
+
+#include "connectors/webhook/customers/upkeep.hpp"
+#include "machines/target_watch.hpp"
+
+namespace drom::webhooks {
+
+class Flows final : public durable::LineGate {
+ public:
+  Flows(Service& service, Upkeep& upkeep);
+
+  async<Result<void>> refresh(std::vector<int64_t> lines) override;
+  Room room(int64_t line, size_t running, bool crowded) override;
+  void went(int64_t line) override;
+
+  // As of the latest refresh(). Null: it was deleted.
+  std::shared_ptr<const EndpointRow> endpoint(int64_t line) { return flows_[line].endpoint; }
+  void succeeded(const EndpointRow& endpoint);
+  // Returns the wait until the next attempt; nullopt: the delivery has failed for good.
+  std::optional<milliseconds> failed(const EndpointRow& endpoint, const durable::Delivery& delivery,
+                                     const Error& error, milliseconds age);
+
+ private:
+  struct Flow {
+    std::shared_ptr<const EndpointRow> endpoint;
+    uint64_t row_hash = 0;
+    SteadyTime read_at{};
+    TargetWatch watch;
+    SteadyTime next_slot{};                   // of its rate limit
+    std::optional<SteadyTime> first_failure;  // since its last success
+    bool failing = false;                     // the row says so, or soon will
+    bool disabling = false;
+    bool drained = false;  // it gets no requests, and its retries were made due
+  };
+
+  void update(Flow& flow, std::shared_ptr<const EndpointRow> next, const Keyring& keyring);
+  void start_anew(Flow& flow, int64_t line);
+  void disable(Flow& flow, const EndpointRow& endpoint, const std::string& reason);
+  sql::Command note(const char* assignments, List params) const;
+
+  Service& service_;
+  const Tables& tables_;
+  Clock& clock_;
+  Upkeep& upkeep_;
+  durable::ListSql select_;
+  std::unordered_map<int64_t, Flow> flows_;
+  SteadyTime forget_at_{};
+};
+
+}  // namespace drom::webhooks

@@ -1,0 +1,149 @@
+#include "connectors/webhook/customers/service.hpp"
+
+#include "base/utf8.hpp"
+#include "machines/group_ledger.hpp"
+#include "net/http/wire/http_text.hpp"
+#include "net/stream/connection.hpp"
+#include "net/stream/public_address.hpp"
+#include "rt/names.hpp"
+#include "spi/trace_context.hpp"
+
+namespace drom::webhooks {
+namespace {
+
+constexpr size_t kAnswerBytesKept = 1024;
+constexpr size_t kIdleConnections = 256;
+constexpr size_t kUrlBytesMax = 2000;
+
+async<> stop_own_client(std::shared_ptr<http::HttpClient> client) { co_await client->stop(); }
+
+}  // namespace
+
+Service::Service(Tables tables, Settings settings, BuildContext& context)
+    : tables_(std::move(tables)),
+      settings_(std::move(settings)),
+      shard_(context.shard()),
+      queue_(settings_.queue),
+      client_(std::make_shared<http::HttpClient>(shard_.io, shard_.clock)) {
+  client_->log_to(shard_.log);
+  context.on_stop("webhooks " + tables_.name(),
+                  [client = client_] { return stop_own_client(client); });
+}
+
+async<Result<void>> Service::prepare() {
+  if (prepared_) co_return Result<void>();
+  Result<void> ready =
+      co_await durable::prepare(tables_.database(), Tables::all(tables_.name()),
+                                settings_.queue.create_table, Tables::init_command(tables_.name()));
+  prepared_ = ready.ok();
+  co_return ready;
+}
+
+async<Result<std::shared_ptr<const Keyring>>> Service::keyring() {
+  Result<credentials::Credential> key = settings_.encryption_key.written();
+  if (settings_.encryption_key.changes()) key = co_await settings_.encryption_key.get();
+  if (!key) co_return key.error();
+  if (key->secret == key_words_) co_return keyring_;
+  Result<Keyring> next = Keyring::of(key->secret);
+  if (!next) co_return Error(ErrorKind::denied, next.error().what, next.error().hint);
+  key_words_ = key->secret;
+  co_return keyring_ = std::make_shared<Keyring>(std::move(*next));
+}
+
+async<Result<http::Response>> Service::exchange(const EndpointRow& endpoint, const Event& event,
+                                                const Headers& trace) {
+  if (!endpoint.fault.empty())
+    co_return Error(ErrorKind::denied, "the endpoint cannot be used: " + endpoint.fault);
+  http::ClientOptions options = settings_.client;
+  options.target = endpoint.target.target;
+  options.target.public_only = settings_.public_only;
+  // Behind a proxy, this is the only check.
+  if (Result<void> allowed = net::check_written_address(options.target); !allowed)
+    co_return Error(ErrorKind::denied, allowed.error().what);
+  const Counted posting(posting_);
+  options.connections = {SIZE_MAX, posting_ + kIdleConnections, SIZE_MAX};
+
+  const WallTime now = shard_.clock.wall();
+  std::vector<std::string> keys = endpoint.keys;
+  if (endpoint.old_secret_until == 0 || stored_time(now) < endpoint.old_secret_until)
+    keys.insert(keys.end(), endpoint.old_keys.begin(), endpoint.old_keys.end());
+  http::WireRequest request = http::begin_webhook(endpoint.target, options.asks_proxy(),
+                                                  event.content, event.id, keys, now);
+  if (options.asks_proxy() && !options.proxy->authorization.empty())
+    http::append_header(request.head, "Proxy-Authorization", options.proxy->authorization);
+  if (!event.type.empty()) http::append_header(request.head, "eventType", event.type);
+  for (const std::string_view name : {kTraceparent, kTracestate})
+    if (const Value* const value = trace.find(name))
+      http::append_header(request.head, name, *value);
+  request.head += endpoint.header_lines;
+  http::end_webhook(request);
+  request.idempotent = true;  // by its id
+  request.streams = [](int) { return true; };
+
+  const SteadyTime end = shard_.clock.steady() + options.response_timeout;
+  Result<http::Response> response = co_await client_->send(options, request);
+  // The status decides. Of a long or slow body, the rest is dropped with its connection.
+  while (response && response->stream && response->body.size() < kAnswerBytesKept &&
+         shard_.clock.steady() < end) {
+    const Result<std::string> more = co_await response->stream->next();
+    if (!more || more->empty()) break;
+    response->body += *more;
+  }
+  co_return response;
+}
+
+async<Attempt> Service::post(const EndpointRow& endpoint, const Event& event,
+                             const Headers& trace) {
+  Attempt out;
+  out.at = shard_.clock.wall();
+  const SteadyTime began = shard_.clock.steady();
+  Result<http::Response> response = co_await exchange(endpoint, event, trace);
+  out.took = std::chrono::ceil<milliseconds>(shard_.clock.steady() - began);
+  if (response) {
+    out.status = response->status;
+    out.answer = utf8_prefix(response->body, kAnswerBytesKept);
+    if (Result<void> good = http::judge_answer("the endpoint", *response, shard_.clock.wall());
+        !good)
+      out.error = std::move(good.error());
+  } else {
+    out.error = std::move(response.error());
+  }
+  if (!out.error) co_return out;
+  // The customer reads this, so it names no option and no host of ours.
+  out.error->hint.clear();
+  if (const std::shared_ptr<const http::Proxy>& proxy = settings_.client.proxy;
+      proxy && out.error->what.find(proxy->name()) != std::string::npos) {
+    shard_.log.warn(tables_.queue(), out.error->what);
+    out.error->what = "the sender's proxy has not passed the request on";
+  }
+  co_return out;
+}
+
+async<Result<void>> Service::check_url(std::string url) {
+  if (url.size() > kUrlBytesMax || !(url.starts_with("https://") || url.starts_with("http://")))
+    co_return Error(ErrorKind::data,
+                    "url must begin with https:// or http://, and have up to 2,000 bytes");
+  Result<http::Url> parsed = http::parse_url(url);
+  if (!parsed) co_return Error(ErrorKind::data, "url: " + parsed.error().what);
+  if (!settings_.public_only) co_return Result<void>();
+  const std::string& host = parsed->target.host;
+  parsed->target.public_only = true;
+  bool is_private = !net::check_written_address(parsed->target);
+  if (!is_private) {
+    auto& names = boost::asio::use_service<Names>(shard_.io);
+    // A name that does not exist yet is left to the check at the connection.
+    const Result<Endpoints> found =
+        co_await names.find(shard_.clock, host, settings_.client.connect_timeout);
+    is_private = found && std::ranges::none_of(*found, [](const auto& one) {
+                   return http::is_public_address(one.address());
+                 });
+  }
+  if (is_private) co_return Error(ErrorKind::data, "url: '" + host + "' is no public address");
+  co_return Result<void>();
+}
+
+std::string Service::new_row_id() {
+  return ordered_id(stored_time(shard_.clock.wall()), ids_.next());
+}
+
+}  // namespace drom::webhooks

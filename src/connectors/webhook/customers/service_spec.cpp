@@ -1,0 +1,148 @@
+// The options of the bean drom.webhooks.
+#include "base/lazy_library.hpp"
+#include "connectors/webhook/customers/service.hpp"
+#include "connectors/webhook/customers/stores.hpp"
+#include "durable/stores.hpp"
+#include "net/http/client/proxy_options.hpp"
+#include "net/stream/tls_options.hpp"
+#include "spi/step_support.hpp"
+#include "sql/data_source.hpp"
+
+namespace drom::webhooks {
+namespace {
+
+constexpr int64_t kTenYearsMs = int64_t{3650} * 86'400'000;
+
+ConfigSpec service_spec() {
+  ConfigSpec spec;
+  spec.name = "drom.webhooks";
+  spec.title = "Webhooks for customers";
+  spec.doc =
+      "Keeps the webhook endpoints of customers in the table drom_NAME_endpoints, and delivers to "
+      "them what routes send to customer-webhooks:NAME. Each endpoint has its own progress, and "
+      "each attempt is logged.";
+  const auto duration = [](const char* name, const char* doc, const char* fallback, int64_t least,
+                           int64_t most) {
+    return number_option(name, doc, fallback, least, most, OptionType::duration);
+  };
+  spec.options = {
+      option("retrySchedule", OptionType::list,
+             "The waits between the attempts of a delivery, each up to a fifth shorter by chance. "
+             "After the last attempt it has failed.",
+             "5s,5m,30m,2h,5h,10h,10h"),
+      duration("disableAfter",
+               "An endpoint that has only failed for so long is disabled. 0: never.", "5d", 0,
+               kTenYearsMs),
+      duration("retention", "How long attempts stay in the log, and can be sent again.", "30d", 1,
+               kTenYearsMs),
+      option("outbox", OptionType::text,
+             "The outbox that gets the event endpoint.disabled, in the transaction that disables.",
+             {}, "endpoint_events"),
+      option("portalUrl", OptionType::text,
+             "Where customers reach the route with operation=portal; links begin with it.", {},
+             "https://example.com/webhooks"),
+      secret("encryptionKey",
+             "Encrypts the secrets and headers of endpoints. Several, separated by spaces, while "
+             "one replaces the other; the first encrypts.",
+             "{{secret:webhook_key}}"),
+      number_option("maxEndpoints", "How many endpoints the API and the page let a customer have.",
+                    "20", 1, 1000),
+      number_option(
+          "maxInFlight",
+          "The requests of a process at once. An endpoint gets at most a 32nd of the free "
+          "places, and at least one.",
+          "1024", 1, 1024),
+      duration("timeout", "How long sending and the status of the answer may take.", "15s", 1,
+               600'000),
+      duration("connectTimeout",
+               "How long finding the address, connecting and the TLS handshake may take.", "5s", 1,
+               600'000),
+      flag("allowPrivateAddresses", "Admits endpoints in private networks and on this machine."),
+  };
+  std::ranges::move(http::proxy_options(), std::back_inserter(spec.options));
+  durable::add_queue_options(spec);
+  net::add_tls_options(spec.options);
+  spec.example =
+      "- beans:\n"
+      "    - name: db\n"
+      "      type: drom.sqlite\n"
+      "      properties: {file: shop.db}\n"
+      "    - name: hooks\n"
+      "      type: drom.webhooks\n"
+      "      properties: {retrySchedule: \"10s,1m,1h,1d\"}\n";
+  return spec;
+}
+
+Result<void> read_client(const Config& config, http::ClientOptions& out) {
+  out.connect_timeout = config.duration("connectTimeout");
+  out.response_timeout = config.duration("timeout");
+  out.body_bytes_max = INT64_MAX;  // only its start is read
+  Result<std::shared_ptr<const http::Proxy>> proxy = http::read_proxy(config);
+  if (!proxy) return proxy.error();
+  out.proxy = std::move(*proxy);
+  return http::read_client_tls(config, out.tls);
+}
+
+Result<void> read_schedule(const Config& config, Settings& out) {
+  for (const std::string& text : config.list("retrySchedule")) {
+    const Result<milliseconds> wait = parse_duration(text);
+    if (!wait || wait->count() < 1 || wait->count() > kTenYearsMs)
+      return Error(ErrorKind::config, "retrySchedule cannot have '" + text + "'",
+                   "write waits such as 5s,5m,2h");
+    out.schedule.push_back(*wait);
+  }
+  if (out.schedule.empty())
+    return Error(ErrorKind::config, "retrySchedule needs at least one wait");
+  return {};
+}
+
+Result<void> make_service(const std::string& name, const Config& config, BuildContext& context) {
+  for (const Result<void>& fit : {Tables::check_name(name), load_libraries("openssl")})
+    if (!fit) return fit;
+  const Result<sql::Database*> database =
+      sql::find_data_source(context.registry(), config.text("dataSource"));
+  if (!database) return database.error();
+  Tables tables(**database, name);
+  Settings settings;
+  settings.queue = {.database = *database,
+                    .name = tables.queue(),
+                    .lease = config.duration("lease"),
+                    .create_table = config.flag("createTable"),
+                    .consumers = static_cast<size_t>(config.integer("maxInFlight"))};
+  for (const Result<void>& read :
+       {read_schedule(config, settings), read_client(config, settings.client)})
+    if (!read) return read;
+  settings.disable_after = config.duration("disableAfter");
+  settings.retention = config.duration("retention");
+  settings.endpoints_max = config.integer("maxEndpoints");
+  settings.portal_url = config.text("portalUrl");
+  settings.public_only = !config.flag("allowPrivateAddresses");
+  if (const Result<Keyring> keys = Keyring::of(config.text("encryptionKey"));
+      !keys && context.will_start())
+    return keys.error();
+  Result<credentials::Login> key = credentials::read_login(
+      config, context, {.password = "encryptionKey", .provider = nullptr}, {});
+  if (!key) return key.error();
+  settings.encryption_key = std::move(*key);
+  if (const Location where = config.where("outbox"); config.given("outbox"))
+    settings.notices =
+        context.producer("outbox:" + config.text("outbox"),
+                         {option_text("dataSource", "#" + (*database)->name(), where),
+                          option_text("type", "endpoint.disabled", where)},
+                         where);
+  durable::add_tables_check(context, **database, Tables::all(name), settings.queue.create_table,
+                            Tables::init_command(name), "webhooks " + name, config.where());
+  durable::add_store(context, **database, tables.queue());
+  add_stores(context, tables);
+  context.registry().bind(
+      name, std::make_shared<Service>(std::move(tables), std::move(settings), context));
+  return {};
+}
+
+}  // namespace
+
+void register_service_bean(Registry& registry) {
+  registry.add(BeanInfo{"drom.webhooks", service_spec, make_service, {}});
+}
+
+}  // namespace drom::webhooks

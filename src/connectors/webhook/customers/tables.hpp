@@ -1,0 +1,46 @@
+// The tables of one bean drom.webhooks. That of the endpoints is a public contract
+// (docs/guide/customer-webhooks.md). Times are milliseconds since 1970. Event loop thread only.
+#pragma once
+
+#include "durable/batch_sql.hpp"
+
+namespace drom::webhooks {
+
+inline constexpr size_t kIdBytesMax = 200;  // of customers, endpoints and event types
+
+class Tables {
+ public:
+  Tables(sql::Database& database, std::string name);
+
+  // `name` becomes a part of the names of tables.
+  static Result<void> check_name(const std::string& name);
+  // With those of the durable queue.
+  static std::vector<sql::Table> all(const std::string& name);
+  static std::string init_command(const std::string& name) {
+    return "drom webhooks init --name " + name;
+  }
+
+  sql::Database& database() const { return database_; }
+  const sql::Syntax& syntax() const { return syntax_; }
+  const std::string& name() const { return name_; }
+  std::string queue() const;
+  std::string table(const char* kind) const { return "drom_" + name_ + "_" + kind; }
+  // durable::statement(), with the words {endpoints}, {attempts} and {links}.
+  std::string text(std::string pattern) const;
+
+  // These join the unit of work of `caller`, if it has one.
+  durable::Trip trip(const Exchange& caller) const;
+  async<Result<std::vector<List>>> read(Exchange& caller, durable::Trip trip) const;
+  async<Result<std::vector<List>>> read(Exchange& caller, std::string pattern, List params) const;
+
+ private:
+  sql::Database& database_;
+  const sql::Syntax& syntax_;
+  std::string name_;
+};
+
+inline int64_t stored_time(WallTime time) { return time.time_since_epoch() / milliseconds(1); }
+// Whether it can name a customer, an endpoint or an event type.
+bool is_id(std::string_view text);
+
+}  // namespace drom::webhooks
