@@ -46,7 +46,7 @@ drom_gtest(combination_test NAME unit.combination LABEL unit SOURCES ${sources})
 
 drom_gtest(golden_sql_test NAME golden.sql LABEL unit SOURCES golden/sql_test.cpp)
 if(DROM_SQLSERVER)  # the test of this name finds it beside the program
-  add_executable(sqlserver_statements golden/sqlserver/statements.cpp)
+  add_executable(sqlserver_statements golden/sqlserver/statements.cpp golden/sqlserver/webhooks.cpp)
   target_link_libraries(sqlserver_statements PRIVATE drom_pch_test drom)
   target_precompile_headers(sqlserver_statements REUSE_FROM drom_pch_test)
 endif()

@@ -11,7 +11,8 @@ LISTS = {folder + "dialects.cpp" for folder in FOLDERS}
 REPLICATION = ("src/outbox/table/log_sql.", "src/outbox/relay/standby_wait.")
 # The layers and plugins that write statements of their own.
 WRITERS = ("src/sql/", "src/outbox/", "src/durable/", "src/saga/", "src/history/", "src/connectors/cron/",
-           "src/connectors/outbox/", "src/connectors/platform_http/", "src/connectors/sql/sql_claim_store.")
+           "src/connectors/outbox/", "src/connectors/platform_http/", "src/connectors/sql/sql_claim_store.",
+           "src/connectors/webhook/customers/")
 CLAUSES = re.compile(r"(?<!\{)\b(?:LIMIT|RETURNING|FOR UPDATE|FOR SHARE|ON CONFLICT|ON DUPLICATE KEY|INSERT IGNORE|FORCE INDEX)\b")
 
 

@@ -179,7 +179,6 @@ async<Result<void>> Lines::read_heads(Round& round) {
   std::set<int64_t> numbers;
   for (const auto& [since, number] : woken) numbers.insert(number);
   for (const List& row : round.due) numbers.insert(line_of_row(row));
-  if (numbers.empty()) co_return Result<void>();
   std::vector<int64_t> concerned(numbers.begin(), numbers.end());
   const Result<void> known = co_await gate_.refresh(std::move(concerned));
   if (!known) co_return known;

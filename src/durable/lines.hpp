@@ -35,7 +35,7 @@ class LineGate {
     SteadyTime again;  // when to ask again, if these are not enough
   };
   virtual ~LineGate() = default;
-  // Comes before room() for these lines, and after their rows were seen.
+  // Comes in each look, before room() for these lines, and after their rows were seen.
   virtual async<Result<void>> refresh(std::vector<int64_t> lines) = 0;
   // `crowded`: more than half of the queue's places are in use.
   virtual Room room(int64_t line, size_t running, bool crowded) = 0;

@@ -13,7 +13,8 @@ from service import PATIENCE_S, Service, data_folder, free_port
 
 PROGRAM = ""
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
-TEMPLATES = {"outbox": "quickstart", "webhooks": "webhooks", "saga": "booking", "rest-api": "rest_api", "cpp": "quickstart_cpp"}
+TEMPLATES = {"outbox": "quickstart", "webhooks": "webhooks", "customer-webhooks": "customer_webhooks", "saga": "booking",
+             "rest-api": "rest_api", "cpp": "quickstart_cpp"}
 
 
 class Case(unittest.TestCase):

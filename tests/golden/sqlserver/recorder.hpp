@@ -170,4 +170,6 @@ class SqlServerRecorder final : public sql::Database {
   std::set<std::string> printed_;
 };
 
+void drive_webhooks();  // webhooks.cpp
+
 }  // namespace drom::testing

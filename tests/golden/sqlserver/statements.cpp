@@ -367,7 +367,7 @@ class SqlWriters {
          {Fate::confirmed, Fate::confirmed, Fate::released, Fate::retry, Fate::dead})
       outcomes.push_back({{.group = true, .timer = true}, {.id = "1", .fate = fate}});
     durable::TakenRows taken(db_, "q", "me", engine_.context().log());
-    run(taken.settle(outcomes));
+    run(taken.settle(outcomes, durable::Trip(kDialect)));
     const auto update = groups.update(nullptr);
     update->expect_more_keys();
     db_.values = {{"id", "g"}, {"correlation", "k"}};
@@ -480,4 +480,7 @@ class SqlWriters {
 }  // namespace
 }  // namespace drom::testing
 
-int main() { drom::testing::SqlWriters().drive(); }
+int main() {
+  drom::testing::SqlWriters().drive();
+  drom::testing::drive_webhooks();
+}

@@ -28,8 +28,8 @@ uint64_t hash_of_row(const List& columns, const Keyring& keyring) {
 }
 
 bool sends_alike(const EndpointRow& a, const EndpointRow& b) {
-  return std::tie(a.url, a.secret, a.header_lines, a.state, a.fault) ==
-         std::tie(b.url, b.secret, b.header_lines, b.state, b.fault);
+  return std::tie(a.customer, a.url, a.secret, a.header_lines, a.state, a.fault) ==
+         std::tie(b.customer, b.url, b.secret, b.header_lines, b.state, b.fault);
 }
 
 }  // namespace
@@ -45,8 +45,30 @@ sql::Command Flows::note(const char* assignments, List params) const {
   return {tables_.text(std::string("UPDATE {endpoints} SET ") + assignments), std::move(params)};
 }
 
+// The retries of a failing endpoint can be hours away, and a change to its row must end their wait.
+async<Result<void>> Flows::add_failing(std::vector<int64_t>& lines) {
+  const SteadyTime now = clock_.steady();
+  if (now < recheck_at_) co_return Result<void>();
+  recheck_at_ = now + kRecheck;
+  for (const auto& [line, flow] : flows_)
+    if (flow.failing) lines.push_back(line);
+  if (now < forget_at_) co_return Result<void>();
+  Exchange nobody;
+  const Result<std::vector<List>> stored = co_await tables_.read(
+      nobody, "SELECT seq FROM {endpoints} WHERE state = 'active' AND failing_since > 0", List());
+  if (!stored) co_return stored.error();
+  for (const List& row : *stored) lines.push_back(sql::integer(row[0]));
+  forget_at_ = now + kForgetAfter;
+  std::erase_if(flows_, [&](const auto& one) {
+    return one.second.read_at + kForgetAfter < now && !one.second.watch.paused(now);
+  });
+  co_return Result<void>();
+}
+
 // Nothing is cached, so a change counts for the very next request.
 async<Result<void>> Flows::refresh(std::vector<int64_t> lines) {
+  const Result<void> added = co_await add_failing(lines);
+  if (!added || lines.empty()) co_return added;
   const Result<std::shared_ptr<const Keyring>> keyring = co_await service_.keyring();
   if (!keyring) co_return keyring.error();
   durable::Trip trip(tables_.syntax().dialect);
@@ -66,11 +88,6 @@ async<Result<void>> Flows::refresh(std::vector<int64_t> lines) {
     const bool drains = !flow.endpoint || flow.endpoint->state == "disabled";
     if (!std::exchange(flow.drained, drains) && drains) start_anew(flow, line);
   }
-  if (now < forget_at_) co_return Result<void>();
-  forget_at_ = now + kForgetAfter;
-  std::erase_if(flows_, [&](const auto& one) {
-    return one.second.read_at + kForgetAfter < now && !one.second.watch.paused(now);
-  });
   co_return Result<void>();
 }
 

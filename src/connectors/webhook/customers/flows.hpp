@@ -35,6 +35,7 @@ class Flows final : public durable::LineGate {
     bool drained = false;  // it gets no requests, and its retries were made due
   };
 
+  async<Result<void>> add_failing(std::vector<int64_t>& lines);
   void update(Flow& flow, std::shared_ptr<const EndpointRow> next, const Keyring& keyring);
   void start_anew(Flow& flow, int64_t line);
   void disable(Flow& flow, const EndpointRow& endpoint, const std::string& reason);
@@ -46,7 +47,7 @@ class Flows final : public durable::LineGate {
   Upkeep& upkeep_;
   durable::ListSql select_;
   std::unordered_map<int64_t, Flow> flows_;
-  SteadyTime forget_at_{};
+  SteadyTime recheck_at_{}, forget_at_{};
 };
 
 }  // namespace drom::webhooks

@@ -1,5 +1,5 @@
 // The tables of one bean drom.webhooks. That of the endpoints is a public contract
-// (docs/guide/customer-webhooks.md). Times are milliseconds since 1970. Event loop thread only.
+// (docs/guide/webhooks.md). Times are milliseconds since 1970. Event loop thread only.
 #pragma once
 
 #include "durable/batch_sql.hpp"

@@ -1,0 +1,159 @@
+"""Kills and freezes processes that deliver webhooks, while endpoints fail, pause, move, come and go. Then checks what each has got."""
+import argparse
+import collections
+import concurrent.futures
+import itertools
+import json
+import os
+import random
+import signal
+import sys
+import time
+
+from customer_rig import Rig
+from durable_nodes import SERVERS, Node, available
+
+CUSTOMERS, KEYS, NODES = 6, 3, 2
+OPTIONS = 'retrySchedule: "%s", lease: "{{lease}}"' % ",".join(["20ms"] * 20 + ["1h"])
+
+
+def check(owed, got, ended=()):
+    """Counts the violations. `owed` has the events that were written while an endpoint existed, and `got` its pairs of id and event.
+
+    An endpoint is CUSTOMER/NAME, and an event CUSTOMER.KEY.NUMBER. One that has `ended` loses its backlog."""
+    found, ids = collections.Counter(), collections.defaultdict(set)
+    for endpoint in owed:
+        events, newest = [event for _, event in got.get(endpoint, [])], {}
+        found["lost"] += len(owed[endpoint] - set(events)) * (endpoint not in ended)
+        found["wrong customer"] += sum(event.split(".")[0] != endpoint.split("/")[0] for event in events)
+        for event in filter(owed[endpoint].__contains__, dict.fromkeys(events)):
+            key, _, number = event.rpartition(".")
+            found["reordered"] += int(number) < newest.get(key, 0)
+            newest[key] = max(int(number), newest.get(key, 0))
+    for webhook_id, event in itertools.chain(*got.values()):
+        ids[event].add(webhook_id)
+    found["changed id"] = sum(len(some) > 1 for some in ids.values())
+    return dict(+found)
+
+
+def check_the_checker():
+    owed, one, two = {"a/x": {"a.k.1", "a.k.2"}}, ("i1", "a.k.1"), ("i2", "a.k.2")
+    assert not check(owed, {"a/x": [one, two, one]})
+    for fault, got in {"lost": [one], "reordered": [two, one], "wrong customer": [one, two, ("i3", "b.k.3")],
+                       "changed id": [one, two, ("i4", "a.k.1")]}.items():
+        assert list(check(owed, {"a/x": got})) == [fault], fault
+
+
+class Campaign:
+    def __init__(self, rig, dice):
+        self.rig, self.dice, self.numbers = rig, dice, itertools.count(1)
+        self.owed, self.got, self.sick, self.ended = {}, collections.defaultdict(list), set(), set()
+
+    def serve(self, endpoint):
+        """Returns a new URL of it."""
+        def answer(handler, body):
+            time.sleep(random.uniform(0, 0.01))
+            if endpoint in self.sick or random.random() < 0.05:
+                return random.choice((400, 500, 503))
+            self.got[endpoint].append((handler.headers["webhook-id"], json.loads(body)))
+            return 200
+
+        path = f"/{endpoint}/{next(self.numbers)}"
+        self.rig.endpoints.answers[path] = answer
+        return self.rig.endpoints.url + path
+
+    def add(self, customer):
+        endpoint = f"{customer}/e{next(self.numbers)}"
+        self.rig.insert_endpoint(*endpoint.split("/"), url=self.serve(endpoint))
+        self.owed[endpoint] = set()
+
+    def change(self):
+        endpoint = self.dice.choice(sorted(set(self.owed) - self.ended))
+        customer, name = endpoint.split("/")
+        state = self.dice.choice(("paused", "active", "active"))
+        heir = f"c{self.dice.randrange(CUSTOMERS)}"
+        what = self.dice.choice(("state", "state", "url", "rate", "sick", "sick", "replace", "give"))
+        if what == "sick":
+            self.sick ^= {endpoint}
+            return
+        if what == "give" and f"{heir}/{name}" not in self.owed:
+            self.owed[f"{heir}/{name}"] = set()
+            change = f"customer = '{heir}', url = '{self.serve(f'{heir}/{name}')}'"
+        else:
+            change = {"url": f"url = '{self.serve(endpoint)}'", "rate": "rate_limit = 200"}.get(what, f"state = '{state}'")
+        statement = "DELETE FROM {}" if what == "replace" else "UPDATE {} SET " + change
+        self.rig.sql(statement.format("drom_hooks_endpoints") + f" WHERE id = '{name}'")
+        if what == "replace" or change.startswith("customer"):
+            self.ended.add(endpoint)
+        if what == "replace":
+            self.add(customer)
+
+    def write(self):
+        events = []
+        for _ in range(12):
+            customer, key = f"c{self.dice.randrange(CUSTOMERS)}", f"k{self.dice.randrange(KEYS)}"
+            events.append((customer, key, "t", f"{customer}.{key}.{next(self.numbers)}"))
+        self.rig.insert_events(events)
+        for customer, _, _, event in events:
+            for endpoint, owed in self.owed.items():
+                if endpoint.startswith(customer + "/") and endpoint not in self.ended:
+                    owed.add(event)
+
+    def arrivals(self):
+        return sum(map(len, list(self.rig.endpoints.requests.values())))
+
+
+def run(options, kind):
+    began, dice = time.monotonic(), random.Random(options.seed)
+    with Rig(options.program, kind, hooks=OPTIONS) as rig:
+        nodes = [rig.start(lease=options.lease)] + [Node(rig, lease=options.lease) for _ in range(NODES - 1)]
+        campaign = Campaign(rig, dice)
+        for customer in [*range(CUSTOMERS)] * 2:
+            campaign.add(f"c{customer}")
+        for kill in range(options.kills):
+            before, deadline = campaign.arrivals(), time.monotonic() + 1
+            campaign.write()
+            campaign.change()
+            while campaign.arrivals() < before + 10 and time.monotonic() < deadline:  # so that kills hit work
+                time.sleep(0.002)
+            node = dice.choice(nodes)
+            if kill % 10 == 9:  # for longer than the lease
+                node.process.send_signal(signal.SIGSTOP)
+                time.sleep(0.6)
+                node.process.send_signal(signal.SIGCONT)
+                time.sleep(0.1)
+            assert node.kill() == -signal.SIGKILL, "a process has ended by itself: " + rig.log()[-3000:]
+            node.start()
+        campaign.sick.clear()
+        for node in nodes:
+            node.kill()
+        rig.sql("UPDATE drom_hooks_endpoints SET state = 'active'")
+        rig.start(lease="3s")
+
+        def drained():
+            rig.drom("dlq", "retry", "--all", "--state", "retrying", "--store", "deliveries:hooks", "--yes")  # the hour
+            return rig.count("outbox_hooks WHERE status = 'due'") + rig.count("drom_timer") == 0
+
+        rig.until(drained, "all is delivered", 0.3)
+        assert "internal error" not in rig.log()
+    found = check(campaign.owed, campaign.got, campaign.ended)
+    print(f"{kind}, seed {options.seed}: {options.kills + NODES} kills in {time.monotonic() - began:.0f} s, "
+          f"{sum(map(len, campaign.got.values()))} deliveries in {campaign.arrivals()} requests; violations: {found or 0}", flush=True)
+    return not found
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("program")
+    parser.add_argument("--kills", type=int, default=25 * int(os.environ.get("DROM_CHAOS_TIMES", "1")), help="for each database")
+    parser.add_argument("--seed", type=int, default=random.randrange(10**6))
+    parser.add_argument("--store", choices=SERVERS, action="append", help="by default all that are there")
+    parser.add_argument("--lease", default="400ms")
+    options = parser.parse_args()
+    check_the_checker()
+    with concurrent.futures.ThreadPoolExecutor() as pool:  # each waits for leases much of its time
+        return 0 if all(list(pool.map(lambda kind: run(options, kind), options.store or filter(available, SERVERS)))) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

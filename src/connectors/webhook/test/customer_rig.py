@@ -1,0 +1,114 @@
+"""Processes that deliver webhooks from one database, and a server that plays all endpoints."""
+import base64
+import collections
+import http.server
+import json
+import threading
+import time
+import urllib.error
+import urllib.request
+
+from durable_nodes import Cluster, Node
+from service import free_port
+
+SECRET = "whsec_" + base64.b64encode(b"the secret of these tests, 32 B.").decode()
+API_KEY = "only-for-these-tests"
+BEAN = """
+- beans:
+    - name: %(name)s
+      type: drom.webhooks
+      properties: {allowPrivateAddresses: true, portalUrl: "http://127.0.0.1:{{drom.http.port:1}}/%(name)s/page", %(options)s}
+- from: {uri: "outbox:%(name)s?fairBy=customer&maxPollDelay=50ms&lease={{lease:10s}}", steps: [to: "customer-webhooks:%(name)s"]}
+- from: {uri: "platform-http:/%(name)s/api?matchOnUriPrefix=true&login=keys", steps: [to: "customer-webhooks:%(name)s?operation=api"]}
+- from: {uri: "platform-http:/%(name)s/page?matchOnUriPrefix=true", steps: [to: "customer-webhooks:%(name)s?operation=portal"]}
+"""
+Request = collections.namedtuple("Request", "status headers body time")
+
+
+class Endpoints(http.server.ThreadingHTTPServer):
+    """`answers[path]` is a status, or a function of the handler and the body. That returns one, or None if it has answered."""
+    request_queue_size = 1024
+
+    def __init__(self, tls=None):
+        super().__init__(("127.0.0.1", free_port()), Handler)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.url = f"http{'s' if tls else ''}://127.0.0.1:{self.server_port}"
+        self.answers, self.requests = {}, collections.defaultdict(list)
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def taken(self, path):
+        return [json.loads(one.body) for one in self.requests[path] if one.status == 200]
+
+    def handle_error(self, *_):
+        """The sender hangs up on long answers, and gets killed."""
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    wbufsize = -1
+
+    def do_POST(self):
+        body = self.rfile.read(size := int(self.headers["Content-Length"]))
+        if len(body) < size:
+            return
+        answer = self.server.answers.get(self.path, 200)
+        status = answer(self, body) if callable(answer) else answer
+        self.server.requests[self.path].append(Request(status, self.headers, body, time.monotonic()))
+        if status:
+            self.reply(status, b"<b>thanks</b>")
+
+    def reply(self, status, text=b"", **headers):
+        self.send_response(status)
+        for name, value in ({"Content-Length": len(text)} | headers).items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(text)
+        self.wfile.flush()
+
+    def log_message(self, *_):
+        pass
+
+
+class Rig(Cluster):
+    """Each of `beans` gets the events of the outbox with its name."""
+
+    def __init__(self, program, kind, routes="", **beans):
+        keys = f'\n- beans: [{{name: keys, type: drom.apiKeys, properties: {{credentials: ["test:{API_KEY}"]}}}}]'
+        super().__init__(program, kind, keys + "".join(BEAN % {"name": name, "options": beans[name]} for name in beans) + routes)
+        self.endpoints, self.beans = self.enter_context(Endpoints()), beans
+
+    def start(self, *options, **properties):
+        self.node = Node(self, options, **properties)
+        for bean in self.beans:
+            self.until(lambda bean=bean: self.node.request(f"/{bean}/page")[0] == 200, "it listens", 0.02)
+        self.until(lambda: all(self.drom("outbox", "status", "--name", bean).returncode == 0 for bean in self.beans), "it has its tables")
+        return self.node
+
+    def ask(self, method, path, body=None, token=None):
+        """The status and the JSON of the answer."""
+        login = {"Authorization": f"Bearer {token}"} if token is not None else {"X-API-Key": API_KEY}
+        data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
+        request = urllib.request.Request(f"http://127.0.0.1:{self.node.port}{path}", data, login, method=method)
+        try:
+            with urllib.request.urlopen(request, timeout=60) as answer:
+                return answer.status, json.loads(answer.read() or "null")
+        except urllib.error.HTTPError as refusal:
+            return refusal.code, json.loads(refusal.read())
+
+    def insert_events(self, events, bean="hooks"):
+        """Each is customer, key, type and payload."""
+        column = {"mysql": "`key`", "sqlserver": "[key]"}.get(self.kind, "key")
+        rows = [f"""('{key}', '{kind}', '{json.dumps(payload)}', '{{"customer": "{customer}"}}')""" for customer, key, kind, payload in events]
+        for first in range(0, len(rows), 500):
+            self.sql(f"INSERT INTO outbox_{bean} ({column}, type, payload, headers) VALUES {', '.join(rows[first:first + 500])}")
+
+    def insert_endpoint(self, customer, name, bean="hooks", **columns):
+        """Its URL has the path /CUSTOMER/NAME."""
+        columns = {"customer": customer, "id": name, "url": f"{self.endpoints.url}/{customer}/{name}", "secret": SECRET} | columns
+        values = ", ".join(f"'{value}'" for value in columns.values())
+        self.sql(f"INSERT INTO drom_{bean}_endpoints ({', '.join(columns)}) VALUES ({values})")
