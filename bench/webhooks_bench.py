@@ -25,7 +25,7 @@ SECRET = "whsec_c2VjcmV0LW9mLXRoZS1iZW5jaG1hcms="
 DATABASE = f'- beans: [{{name: db, type: drom.postgres, properties: {{url: "{URL}"}}}}]'
 WEBHOOKS = """
 - beans: [{name: hooks, type: drom.webhooks, properties: {allowPrivateAddresses: true}}]
-- from: {uri: "outbox:events?fairBy=customer", steps: [to: "customer-webhooks:hooks"]}
+- from: {uri: "outbox:events?fairBy=customer&maxPollDelay=10ms", steps: [to: "customer-webhooks:hooks"]}
 """
 ONE_URL = f"""
 - from: {{uri: "outbox:events", steps: [to: "seda:out?durable=true"]}}

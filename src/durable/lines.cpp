@@ -4,18 +4,22 @@
 #include <set>
 
 #include "machines/bucket_lease.hpp"
+#include "outbox/table/sql.hpp"
 
 namespace drom::durable {
 namespace {
 
 constexpr size_t kLookRowsMin = 64;
+constexpr size_t kLookRowsMax = 1024;
+// A busy event loop makes fewer rounds, so it is not given more than it can finish in time.
+constexpr size_t kTakeRowsMax = 128;
 constexpr int64_t kShallowRows = 256;
 constexpr size_t kDiscoverRows = 1000;
 // Finds what an operator or a former owner has changed.
 constexpr milliseconds kDiscoverEvery{30'000};
 constexpr int kDeepShare = 20;  // a search behind waiting keys gets this part of the time
 // A destination gets this part of the free places, so some are free however many are slow.
-constexpr size_t kPlaceShare = 32;
+constexpr size_t kPlaceShare = 64;
 constexpr int64_t kRunningBytesMax = 32 * 1024 * 1024;  // beyond it, each gets one place
 
 enum LineColumn : size_t { kSeq, kBytes, kLane = 4, kTime = 6, kRetries, kBlocked, kBehind };
@@ -98,8 +102,8 @@ Lines::Lines(sql::Database& database, std::string name, size_t places, LineGate&
                       {"timers", syntax_.by_key("drom_timer")},
                       {"by_due", syntax_.force_index("drom_timer_due")},
                       {"mine", syntax_.has_bit("$2{bigint}", "t.bucket")},
-                      {"running", syntax_.in_ids("t.seq", "$3")},
-                      {"busy", syntax_.in_ids("t.lane", "$3")}});
+                      {"running", outbox::among_ids(syntax_, "t.seq", "$3")},
+                      {"busy", outbox::among_ids(syntax_, "t.lane", "$3")}});
   };
   next_ = text(
       "SELECT (SELECT due_at FROM drom_timer{by_due} WHERE name = $1 AND due_at > {now} "
@@ -145,7 +149,9 @@ async<Result<void>> Lines::discover() {
 }
 
 async<Result<void>> Lines::read_due(Round& round) {
-  const size_t limit = std::max(round.max, kLookRowsMin);
+  // Rows that only move take no place, so a burst is moved in larger steps.
+  const size_t limit =
+      std::max(std::min(round.max + 2 * std::exchange(moved_, 0), kLookRowsMax), kLookRowsMin);
   Trip trip(syntax_.dialect);
   trip.add(next_, {name_});
   trip.add(due_, {name_, mask_, sql::id_list(syntax_.dialect, round.hot_running),
@@ -264,6 +270,7 @@ void Lines::decide(Round& round) {
     Line& line = lines_.try_emplace(line_of_row(row), Line{now}).first->second;
     line.ask_at = std::min(line.ask_at, now);
   }
+  moved_ = moved.size();
   if (!moved.empty())
     round.out.moves.emplace(syntax_.dialect).add(move_, {name_, kFirstLineAt}, std::move(moved));
 }
@@ -275,7 +282,7 @@ async<Result<Lines::Choice>> Lines::choose(size_t max, int64_t bucket_mask,
     discovered_ = 0;
     discover_at_ = SteadyTime();
   }
-  Round round{.max = max, .used = running.size()};
+  Round round{.max = std::min(max, kTakeRowsMax), .used = running.size()};
   for (const Running& one : running) {
     if (!one.in_line) round.hot_running.push_back(one.seq);
     round.lanes[line_of_lane(one.lane)].push_back(one.lane);

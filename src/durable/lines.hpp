@@ -87,6 +87,7 @@ class Lines {
   ListSql move_;
   std::map<int64_t, Line> lines_;  // those that can have rows
   std::vector<int64_t> settled_;   // lanes, since choose() has begun
+  size_t moved_ = 0;               // rows, in the latest round
   int64_t mask_ = 0;
   int64_t discovered_ = 0;  // the search goes on after this line
   SteadyTime discover_at_{};

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "durable/stranded.hpp"
+#include "outbox/table/sql.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom::durable {
@@ -162,7 +163,7 @@ QueueReader::QueueReader(const QueueOptions& options, BuildContext& context)
                      {{"timers", syntax_.by_key("drom_timer")},
                       {"by_due", syntax_.force_index("drom_timer_due")},
                       {"mine", syntax_.has_bit("$2{bigint}", "t.bucket")},
-                      {"busy", syntax_.in_ids("t.lane", "$3")}});
+                      {"busy", outbox::among_ids(syntax_, "t.lane", "$3")}});
   };
   next_ = text(
       "SELECT (SELECT due_at FROM drom_timer{by_due} WHERE name = $1 AND due_at > {now} "

@@ -14,7 +14,7 @@
 namespace drom {
 namespace {
 
-constexpr size_t kWorkersMax = 1024;
+constexpr size_t kWorkersMax = 4096;
 constexpr size_t kPipeliningWorkersMax = 256;  // each of these runs a batch
 constexpr size_t kPollsKept = 4096;
 constexpr size_t kPollsInWindow = 4;

@@ -11,9 +11,9 @@ namespace {
 
 constexpr size_t kBurstPart = 8;  // a value with this part of a read is a burst
 constexpr size_t kLaterBurstsMax = 16;
-// The database passes over the rows of the bursts, so this gets a fifth of the time at most.
+// The database passes over the rows of the bursts, so this gets a third of the time at most.
 constexpr milliseconds kPastBurstsEvery{100};
-constexpr int kPastBurstsRest = 4;
+constexpr int kPastBurstsRest = 2;
 
 // `"name": "value"`, or a number with the character after it; empty if there is none.
 std::string_view member_text(std::string_view headers, const std::string& name) {
@@ -78,12 +78,14 @@ void Bursts::add(std::vector<List> found, bool full, std::vector<List>& rows) {
     const std::string_view whole = trim(member, ",}");
     values.insert(value_in("{" + std::string(whole) + "}"));
   }
+  const auto passes = [&](const List& row) {
+    return !values.contains(value_in(row[kColHeaders].raw()));
+  };
   std::set<int64_t> known;
   for (const List& row : rows) known.insert(sql::integer(row[kColId]));
   for (List& row : found)
-    if (!known.contains(sql::integer(row[kColId])) &&
-        !values.contains(value_in(row[kColHeaders].raw())))
-      rows.push_back(std::move(row));
+    if (!known.contains(sql::integer(row[kColId])) && passes(row)) rows.push_back(std::move(row));
+  std::ranges::stable_partition(rows, passes);
 }
 
 }  // namespace drom::outbox

@@ -18,7 +18,7 @@ class Bursts {
   // `read` has given `rows`, and the table has more. Returns it without the rows of the bursts, if
   // there are any and it is time for that.
   std::optional<sql::Command> past(const std::vector<List>& rows, sql::Command read);
-  // Adds what that has found. `full`: it has left rows out.
+  // Puts what that has found before the rows of the bursts. `full`: it has left rows out.
   void add(std::vector<List> found, bool full, std::vector<List>& rows);
   // The backlog has ended.
   void forget() { later_.clear(); }

@@ -77,6 +77,8 @@ class ClaimWork {
     if (r_.options.foreign ||
         make_statements(syntax.dialect, r_.options.table, SentPolicy::mark).read_ahead.empty())
       policy.ahead_max = 0;
+    // The rows that pass a burst would wait behind those that were read ahead.
+    if (!r_.options.fair_by.empty()) policy.ahead_max = 0;
     // A deletion holds SQLite's only writer, so the same rows go in smaller parts.
     if (syntax.single_writer) {
       policy.purge_max = std::min<size_t>(policy.purge_max, 200);

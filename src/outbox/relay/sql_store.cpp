@@ -328,7 +328,7 @@ async<Result<std::vector<sql::Rows>>> OutboxStore::run_apart(std::vector<sql::Co
 // After an error the rows come in the order of their ids.
 async<> OutboxStore::read_past_bursts(const ReadRequest& request, sql::Command read,
                                       std::vector<List>& rows) {
-  if (request.bytes == 0 && rows.size() < request.max) co_return bursts_.forget();
+  if (rows.size() < request.max) co_return bursts_.forget();
   std::optional<sql::Command> past = bursts_.past(rows, std::move(read));
   if (!past) co_return;
   std::vector<sql::Command> commands;

@@ -133,7 +133,8 @@ Flows::Room Flows::room(int64_t line, size_t running, bool crowded) {
   if (row.state != "active" || row.locked || flow.disabling) return out;
   if (flow.watch.paused(now)) return {0, std::min(out.again, flow.watch.paused_until())};
   const bool down = flow.watch.room(0) != SIZE_MAX;
-  out.rows = !down ? SIZE_MAX : running == 0 && !(crowded && flow.failing) ? 1 : 0;
+  const size_t window = !down ? flow.window : crowded && flow.failing ? 0 : 1;
+  out.rows = window - std::min(window, running);
   if (row.rate_limit == 0) return out;
   // The generic cell rate algorithm.
   const nanoseconds gap =
@@ -159,6 +160,7 @@ void Flows::succeeded(const EndpointRow& endpoint) {
     service_.shard().log.info(tables_.queue(), endpoint.label() + " works again");
     start_anew(flow, endpoint.number);
   }
+  ++flow.window;
   flow.first_failure.reset();
   flow.watch.sent(clock_.steady());
 }
@@ -178,6 +180,7 @@ std::optional<milliseconds> Flows::failed(const EndpointRow& endpoint,
   const uint64_t dice = service_.shard().rng.next();
   // The verdict says whether the endpoint is down. Then its other deliveries use no attempts.
   (void)judge(error, {message_number(delivery.id), delivery.failures}, {}, flow.watch, now, dice);
+  if (error.status == 0) flow.window = 1;
   if (!flow.first_failure) flow.first_failure = now;
   const auto failing = std::chrono::floor<milliseconds>(now - *flow.first_failure);
   const milliseconds asked = std::min(error.retry_after.value_or(milliseconds(0)), kRetryAfterMax);

@@ -28,7 +28,8 @@ class Flows final : public durable::LineGate {
     uint64_t row_hash = 0;
     SteadyTime read_at{};
     TargetWatch watch;
-    SteadyTime next_slot{};                   // of its rate limit
+    size_t window = 1;       // grows with each success, so one that hangs holds one place
+    SteadyTime next_slot{};  // of its rate limit
     std::optional<SteadyTime> first_failure;  // since its last success
     bool failing = false;                     // the row says so, or soon will
     bool disabling = false;

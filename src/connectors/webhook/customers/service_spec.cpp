@@ -1,4 +1,6 @@
 // The options of the bean drom.webhooks.
+#include <sys/resource.h>
+
 #include "base/lazy_library.hpp"
 #include "connectors/webhook/customers/service.hpp"
 #include "connectors/webhook/customers/stores.hpp"
@@ -49,9 +51,9 @@ ConfigSpec service_spec() {
                     "20", 1, 1000),
       number_option(
           "maxInFlight",
-          "The requests of a process at once. An endpoint gets at most a 32nd of the free "
+          "The requests of a process at once. An endpoint gets at most a 64th of the free "
           "places, and at least one.",
-          "1024", 1, 1024),
+          "2048", 1, 4096),
       duration("timeout", "How long sending and the status of the answer may take.", "15s", 1,
                600'000),
       duration("connectTimeout",
@@ -96,6 +98,19 @@ Result<void> read_schedule(const Config& config, Settings& out) {
   return {};
 }
 
+// Each request needs a socket, and many systems begin with a limit of 1024 open files.
+size_t places_for(const Config& config, BuildContext& context) {
+  const auto wanted = static_cast<size_t>(config.integer("maxInFlight"));
+  rlimit files{};
+  if (!context.will_start() || getrlimit(RLIMIT_NOFILE, &files) != 0) return wanted;
+  const rlimit raised{std::min<rlim_t>(files.rlim_max, 4 * wanted), files.rlim_max};
+  if (raised.rlim_cur > files.rlim_cur && setrlimit(RLIMIT_NOFILE, &raised) == 0) files = raised;
+  if (files.rlim_cur / 2 >= wanted) return wanted;
+  context.log().warn("webhooks", "maxInFlight is lowered to " + std::to_string(files.rlim_cur / 2) +
+                                     ", half of the limit on open files");
+  return files.rlim_cur / 2;
+}
+
 Result<void> make_service(const std::string& name, const Config& config, BuildContext& context) {
   for (const Result<void>& fit : {Tables::check_name(name), load_libraries("openssl")})
     if (!fit) return fit;
@@ -108,7 +123,7 @@ Result<void> make_service(const std::string& name, const Config& config, BuildCo
                     .name = tables.queue(),
                     .lease = config.duration("lease"),
                     .create_table = config.flag("createTable"),
-                    .consumers = static_cast<size_t>(config.integer("maxInFlight"))};
+                    .consumers = places_for(config, context)};
   for (const Result<void>& read :
        {read_schedule(config, settings), read_client(config, settings.client)})
     if (!read) return read;
