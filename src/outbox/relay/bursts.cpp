@@ -83,9 +83,12 @@ void Bursts::add(std::vector<List> found, bool full, std::vector<List>& rows) {
   };
   std::set<int64_t> known;
   for (const List& row : rows) known.insert(sql::integer(row[kColId]));
+  std::vector<List> first, last;
+  for (List& row : rows) (passes(row) ? first : last).push_back(std::move(row));
   for (List& row : found)
-    if (!known.contains(sql::integer(row[kColId])) && passes(row)) rows.push_back(std::move(row));
-  std::ranges::stable_partition(rows, passes);
+    if (!known.contains(sql::integer(row[kColId])) && passes(row)) first.push_back(std::move(row));
+  std::ranges::move(last, std::back_inserter(first));
+  rows = std::move(first);
 }
 
 }  // namespace drom::outbox

@@ -93,7 +93,7 @@ TEST_F(Customers, APrivateAddressIsRefusedAtTheApiAndAfterDnsHasChanged) {
   };
   serve("");
   for (const char* const host :
-       {"127.0.0.1", "localhost", "[::1]", "[::ffff:127.0.0.1]", "inside.test", "2130706433"}) {
+       {"127.0.0.1", "localhost", "[::1]", "[::ffff:127.0.0.1]", "inside.test"}) {
     const Result<Value> added = add(host);
     ASSERT_FALSE(added.ok()) << host;
     EXPECT_NE(added.error().what.find("is no public address"), std::string::npos)
@@ -142,6 +142,21 @@ TEST_F(Customers, AnEndpointThatIsDownGetsOnlyProbes) {
   answer(200);
   pass(milliseconds(65'000));
   EXPECT_EQ(times.size(), 300U);
+}
+
+TEST_F(Customers, OneFailureAfterAQuietTimeDoesNotDisable) {
+  serve("allowPrivateAddresses: true, retrySchedule: '5s', disableAfter: 1m");
+  answer(500);
+  ASSERT_TRUE(add("127.0.0.1").ok());
+  const auto state = [&] { return ask("show")->as_object()->find("state")->to_text(); };
+  send("direct:publish", "1");
+  pass(minutes(5));
+  send("direct:publish", "2");
+  pass(milliseconds(1000));
+  EXPECT_EQ(times.size(), 3U);
+  EXPECT_EQ(state(), "active");
+  pass(minutes(2));
+  EXPECT_EQ(state(), "disabled");
 }
 
 TEST_F(Customers, RetryAfterHoldsTheWholeEndpoint) {

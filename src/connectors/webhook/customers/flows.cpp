@@ -195,13 +195,15 @@ std::optional<milliseconds> Flows::failed(const EndpointRow& endpoint,
                      {endpoint.number, stored_time(clock_.wall() - failing),
                       sql::storable_error(error.what)})},
                  .warning = endpoint.label() + " is failing: " + error.what});
-  if (settings.disable_after.count() > 0 && failing >= settings.disable_after)
+  const milliseconds whole =
+      shortest(std::accumulate(schedule.begin(), schedule.end(), milliseconds(0)));
+  // After a quiet week, one failure must not disable it.
+  if (const milliseconds limit = settings.disable_after;
+      limit.count() > 0 && failing >= limit && age >= std::min(limit, whole))
     disable(flow, endpoint,
             "no success for " + to_string(settings.disable_after) + "; " + error.what);
 
   // Attempts come early when the endpoint recovers or changes, so its time must be up too.
-  const milliseconds whole =
-      shortest(std::accumulate(schedule.begin(), schedule.end(), milliseconds(0)));
   const auto done = static_cast<size_t>(delivery.failures);
   if (done >= schedule.size() && age >= whole) return std::nullopt;
   const milliseconds wait = schedule[std::min(done, schedule.size() - 1)];

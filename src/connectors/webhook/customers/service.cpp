@@ -131,6 +131,7 @@ async<Result<void>> Service::check_url(std::string url) {
   bool is_private = !net::check_written_address(parsed->target);
   if (!is_private) {
     auto& names = boost::asio::use_service<Names>(shard_.io);
+    const Counted waiting(Outside::of(shard_.io).answers);
     // A name that does not exist yet is left to the check at the connection.
     const Result<Endpoints> found =
         co_await names.find(shard_.clock, host, settings_.client.connect_timeout);

@@ -48,6 +48,8 @@ class Campaign:
     def __init__(self, rig, dice):
         self.rig, self.dice, self.numbers = rig, dice, itertools.count(1)
         self.owed, self.got, self.sick, self.ended = {}, collections.defaultdict(list), set(), set()
+        for customer in [*range(CUSTOMERS)] * 2:
+            self.add(f"c{customer}")
 
     def serve(self, endpoint):
         """Returns a new URL of it."""
@@ -102,14 +104,26 @@ class Campaign:
     def arrivals(self):
         return sum(map(len, list(self.rig.endpoints.requests.values())))
 
+    def finish(self):
+        """Heals all endpoints, and returns the violations."""
+        rig = self.rig
+        self.sick.clear()
+        rig.sql("UPDATE drom_hooks_endpoints SET state = 'active'")
+
+        def drained():
+            rig.drom("dlq", "retry", "--all", "--state", "retrying", "--store", "deliveries:hooks", "--yes")  # the hour
+            return rig.count("outbox_hooks WHERE status = 'due'") == 0 and rig.count("drom_timer") == 0
+
+        rig.until(drained, "all is delivered", 0.3)
+        assert "internal error" not in rig.log()
+        return check(self.owed, self.got, self.ended)
+
 
 def run(options, kind):
     began, dice = time.monotonic(), random.Random(options.seed)
     with Rig(options.program, kind, hooks=OPTIONS) as rig:
         nodes = [rig.start(lease=options.lease)] + [Node(rig, lease=options.lease) for _ in range(NODES - 1)]
         campaign = Campaign(rig, dice)
-        for customer in [*range(CUSTOMERS)] * 2:
-            campaign.add(f"c{customer}")
         for kill in range(options.kills):
             before, deadline = campaign.arrivals(), time.monotonic() + 1
             campaign.write()
@@ -124,19 +138,10 @@ def run(options, kind):
                 time.sleep(0.1)
             assert node.kill() == -signal.SIGKILL, "a process has ended by itself: " + rig.log()[-3000:]
             node.start()
-        campaign.sick.clear()
         for node in nodes:
             node.kill()
-        rig.sql("UPDATE drom_hooks_endpoints SET state = 'active'")
         rig.start(lease="3s")
-
-        def drained():
-            rig.drom("dlq", "retry", "--all", "--state", "retrying", "--store", "deliveries:hooks", "--yes")  # the hour
-            return rig.count("outbox_hooks WHERE status = 'due'") + rig.count("drom_timer") == 0
-
-        rig.until(drained, "all is delivered", 0.3)
-        assert "internal error" not in rig.log()
-    found = check(campaign.owed, campaign.got, campaign.ended)
+        found = campaign.finish()
     print(f"{kind}, seed {options.seed}: {options.kills + NODES} kills in {time.monotonic() - began:.0f} s, "
           f"{sum(map(len, campaign.got.values()))} deliveries in {campaign.arrivals()} requests; violations: {found or 0}", flush=True)
     return not found

@@ -104,7 +104,8 @@ class Api(Case):
         self.assertEqual(command("recover", "acme", "one", "--since", "3d", "--json"), '{"queued":0}\n')
         self.assertIn("no such endpoint", command("pause", "other", "one", code=1))
         routes.write_text(routes.read_text().replace("allowPrivateAddresses: true", "maxEndpoints: 9"))
-        self.assertIn("no public address", command("change", "acme", "one", "--endpoint-url", url, code=1))
+        for host in ("127.0.0.1", "2130706433", "0x7f.1", "0177.0.0.1", "[::ffff:7f00:1]", "LOCALHOST"):
+            self.assertIn("no public address", command("change", "acme", "one", "--endpoint-url", url.replace("127.0.0.1", host), code=1))
         self.assertIn("no public address", command("test", "acme", "one", code=1))
         self.assertEqual(len(self.rig.endpoints.requests["/acme/one"]), 1)
 

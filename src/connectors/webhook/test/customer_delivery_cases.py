@@ -224,6 +224,15 @@ class Deliveries:
         self.assertEqual([self.api("GET")[field] for field in ("rateLimit", "eventTypes", "description", "error")], [5, ["a.*"], "é€😀", ""])
         self.api("DELETE", status=204)
 
+    def test_any_bytes_can_be_logged(self):
+        self.add(lambda handler, _: handler.reply(200, b"\x1f\x8b\0\xff" + "é".encode() * 600))
+        self.rig.sql(f"""INSERT INTO outbox_hooks (headers) VALUES ('{{"customer": "{self.customer}"}}')""")
+        self.until(self.outcomes, ["delivered"])
+        (attempt,) = self.api("GET", "/attempts")
+        self.assertRegex(attempt["answer"], "[^é]é{510}$")
+        self.api("POST", f"/attempts/{attempt['id']}/resend", status=202)
+        self.until(lambda: [one.body for one in self.rig.endpoints.requests[self.path]], [b"", b""])
+
     def test_old_attempts_and_links_are_purged(self):
         self.bean = "brief"
         status, added = self.rig.ask("POST", f"/brief/api/customers/{self.customer}/endpoints", {"url": self.rig.endpoints.url + self.path})
