@@ -688,6 +688,7 @@ exempt_components:
   http: modelled by the target service
   exec: modelled by the target service
   webhook: modelled by the target broker
+  customer-webhooks: stores as the target timer does, and has a campaign of its own
   timer: a tick is no message that could be lost
   scheduler: as timer
   cron: as timer

@@ -118,6 +118,38 @@ class Api(Case):
         self.assertEqual(self.rig.drom("webhooks", "init", "--name", "x; DROP").returncode, 64)
 
 
+class Blocks(Case):
+    ROUTES = """
+- errorHandler: {deadLetterChannel: {deadLetterUri: "customer-webhooks:hooks?type=letter&key=k"}}
+- beans: [{name: sagas, type: drom.sqlSagaService}]
+- from:
+    uri: platform-http:/trip
+    steps:
+      - saga:
+          name: trip
+          correlation: {constant: one}
+          steps:
+            - sagaStep: {name: book, action: "customer-webhooks:hooks?type=booked&key=k", compensation: "customer-webhooks:hooks?type=undone&key=k"}
+            - sagaStep: {name: pay, maxAttempts: 1, action: "direct:refuse"}
+- route: {errorHandler: {noErrorHandler: {}}, from: {uri: "direct:refuse", steps: [throwException: {exceptionType: data, message: no money}]}}
+"""
+
+    def test_a_saga_and_a_dead_letter_channel_can_publish_but_no_handler_takes_a_delivery(self):
+        self.rig = self.enterContext(Rig(PROGRAM, "sqlite", self.ROUTES, hooks="retrySchedule: 20ms"))
+        node = self.rig.start("--threads", "2")
+        self.rig.insert_endpoint("acme", "one")
+        requests = self.rig.endpoints.requests["/acme/one"]
+        self.rig.endpoints.answers["/acme/one"] = lambda *_: 200 if requests else 500
+        node.request("/trip", "7", {"customer": "acme"})
+        self.rig.until(lambda: len(requests) == 4, "all have arrived")
+        self.assertEqual([one.headers["eventType"] for one in requests], ["booked", "booked", "undone", "letter"])
+        self.assertEqual(len({one.headers["webhook-id"] for one in requests}), 3)
+        self.assertEqual(node.stop(), 0)
+        doctor = subprocess.run([PROGRAM, "doctor", self.rig.folder / "routes.yaml", f"-Ddrom.http.port={node.port}"], capture_output=True, text=True, check=False)
+        self.assertEqual(doctor.returncode, 0, doctor.stdout)
+        self.assertIn("webhooks hooks", doctor.stdout)
+
+
 class Requests(Case):
     def test_an_answer_without_end_counts_by_its_status(self):
         self.rig_with("timeout: 1s")

@@ -214,6 +214,18 @@ class Deliveries:
         release.set()
         self.until(lambda: set(self.taken()), set(range(300)))
 
+    def test_another_customer_passes_a_burst_in_the_outbox(self):
+        self.add(state="paused")
+        self.rig.insert_endpoint(self.customer + "2", "one", state="paused")
+        twelve = " UNION ALL ".join(f"SELECT {n} AS n" for n in range(12))
+        self.rig.sql(f"""INSERT INTO outbox_hooks (headers) SELECT CASE WHEN a.n + b.n + c.n = 33 THEN '{{"customer": "{self.customer}2"}}' """
+                     f"""ELSE '{{"customer": "{self.customer}"}}' END FROM ({twelve}) AS a, ({twelve}) AS b, ({twelve}) AS c ORDER BY a.n + b.n + c.n""")
+        self.until(lambda: self.api("GET")["waiting"], 12**3 - 1)
+        line = int(self.column("seq"))
+        self.assertLess(self.rig.count(f"drom_timer WHERE size = {line} AND seq < (SELECT min(seq) FROM drom_timer WHERE size > {line} "
+                                       "AND name = 'deliveries:hooks') AND name = 'deliveries:hooks'"), 1100)
+        self.api("DELETE", status=204)
+
     def test_a_row_that_is_wrong_says_why(self):
         self.add(url="ftp://example.com/")
         self.publish(1)
