@@ -132,6 +132,7 @@ class Blocks(Case):
             - sagaStep: {name: book, action: "customer-webhooks:hooks?type=booked&key=k", compensation: "customer-webhooks:hooks?type=undone&key=k"}
             - sagaStep: {name: pay, maxAttempts: 1, action: "direct:refuse"}
 - route: {errorHandler: {noErrorHandler: {}}, from: {uri: "direct:refuse", steps: [throwException: {exceptionType: data, message: no money}]}}
+- from: {uri: "platform-http:/fail", steps: [throwException: {exceptionType: data, message: wrong}]}
 """
 
     def test_a_saga_and_a_dead_letter_channel_can_publish_but_no_handler_takes_a_delivery(self):
@@ -140,7 +141,8 @@ class Blocks(Case):
         self.rig.insert_endpoint("acme", "one")
         requests = self.rig.endpoints.requests["/acme/one"]
         self.rig.endpoints.answers["/acme/one"] = lambda *_: 200 if requests else 500
-        node.request("/trip", "7", {"customer": "acme"})
+        for path in ("/trip", "/fail"):
+            node.request(path, "7", {"customer": "acme"})
         self.rig.until(lambda: len(requests) == 4, "all have arrived")
         self.assertEqual([one.headers["eventType"] for one in requests], ["booked", "booked", "undone", "letter"])
         self.assertEqual(len({one.headers["webhook-id"] for one in requests}), 3)
