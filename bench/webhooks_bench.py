@@ -99,7 +99,8 @@ class Run(contextlib.ExitStack):
         if troubled:
             place = (f"CASE WHEN i % 100 < 5 THEN '{closed.getsockname()[1]}/dead/' WHEN i % 100 < 10 THEN '{self.port}/dead/' "
                      f"WHEN i % 100 = 10 THEN '{self.port}/slow/' ELSE {place} END")
-        sql(f"INSERT INTO drom_hooks_endpoints (customer, id, url, secret) SELECT i, 'main', 'http://127.0.0.1:' || {place} || i, '{SECRET}' "
+        sql(f"INSERT INTO drom_hooks_endpoints (customer, id, url, secret) "
+            f"SELECT i, 'main', 'http://127.0.0.1:' || {place} || i, '{SECRET}' "
             f"FROM generate_series(0, {customers - 1}) AS i")
         self.routes = Path(self.enter_context(tempfile.TemporaryDirectory()), "routes.yaml")
         self.routes.write_text(DATABASE + routes)
@@ -128,7 +129,8 @@ class Run(contextlib.ExitStack):
     def steady(self, seconds: int) -> Iterator[None]:
         """Writes STEADY_RATE events a second."""
         step = STEADY_RATE // 100
-        script = "".join(f"SELECT pg_sleep_until(:'zero'::timestamptz + {n} * interval '10 ms');\n" + insert(n * step, step) for n in range(seconds * 100))
+        script = "".join(f"SELECT pg_sleep_until(:'zero'::timestamptz + {n} * interval '10 ms');\n" + insert(n * step, step)
+                         for n in range(seconds * 100))
         self.routes.with_name("writer.sql").write_text("SELECT now() AS zero \\gset\n" + script)
         with subprocess.Popen(["psql", "-Xq", "-d", URL, "-f", self.routes.with_name("writer.sql")], stdout=subprocess.DEVNULL):
             yield
@@ -188,7 +190,8 @@ def main() -> int:
     (plain, _), (rate, drain_mb) = drain(ONE_URL), drain(WEBHOOKS)
     print(f"backlog: to one URL {plain:,.0f}/s, to the healthy endpoints {rate:,.0f}/s: {rate / plain:.2f}; {drain_mb:.0f} MB", flush=True)
     sound, troubled = p99(False), p99(True)
-    print(f"p99 at {STEADY_RATE:,}/s: all healthy {sound * 1000:.0f} ms, beside the others {troubled * 1000:.0f} ms: {troubled / sound:.2f}", flush=True)
+    print(f"p99 at {STEADY_RATE:,}/s: all healthy {sound * 1000:.0f} ms, "
+          f"beside the others {troubled * 1000:.0f} ms: {troubled / sound:.2f}", flush=True)
     longest, burst_rate, burst_mb = burst()
     print(f"burst at {burst_rate:,.0f}/s: the others wait up to {longest * 1000:.0f} ms; {burst_mb:.0f} MB", flush=True)
     (none, none_mb), (many, many_mb) = idle(0), idle(CUSTOMERS)

@@ -47,7 +47,8 @@ class Pages(unittest.TestCase):
         self.follow(TUTORIAL.read_text(), 8080, 8081, 8090)
 
     def test_the_guide_to_webhooks(self):
-        self.follow(WEBHOOKS.read_text(), 8080, 9001, 9002)
+        # The second half has no transcript; the test `docs` runs its examples.
+        self.follow(WEBHOOKS.read_text().partition("## Endpoints of customers")[0], 8080, 9001, 9002)
 
     def test_a_wrong_page_fails(self):
         for commands in "$ echo 1\n2", "$ echo 1", "$ false", "$ cat a.txt\n# b.txt", "$ exit":

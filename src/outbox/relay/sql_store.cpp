@@ -7,6 +7,7 @@
 #include "drom/base/json.hpp"
 #include "outbox/relay/blocked_rows.hpp"
 #include "outbox/relay/bursts.hpp"
+#include "outbox/relay/creation_order.hpp"
 #include "outbox/relay/sent_purge.hpp"
 #include "outbox/relay/subscriber_feed.hpp"
 #include "outbox/table/log_sql.hpp"
@@ -41,22 +42,6 @@ const char* failing_after(const DataTrip& trip) {
   if (gives_up(trip) && failpoint("dlq.after")) return "dlq.after";
   if (trip.read && failpoint("poll.after_fetch")) return "poll.after_fetch";
   return nullptr;
-}
-
-// An index of SQLite compares times as texts, and writers can spell them in several ways.
-void sort_by_creation(std::vector<List>& rows) {
-  std::vector<std::pair<WallTime, size_t>> order;
-  order.reserve(rows.size());
-  for (const List& row : rows) {
-    const Result<WallTime> at = to_moment(row[kColCreatedAt]);
-    if (!at) return;
-    order.emplace_back(*at, order.size());
-  }
-  std::ranges::sort(order);
-  std::vector<List> sorted;
-  sorted.reserve(rows.size());
-  for (const auto& [at, index] : order) sorted.push_back(std::move(rows[index]));
-  rows = std::move(sorted);
 }
 
 class OutboxStore final : public RelayStore {

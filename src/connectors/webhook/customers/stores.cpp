@@ -124,8 +124,7 @@ class EndpointsInTrouble final : public RowsBySeq {
                    .error = row[6].to_text()};
     if (!failing) return out;
     out.created = durable::moment_of(row[5]);
-    out.wait = {.text = "a success",
-                .target = shown_url(row[3].raw())};
+    out.wait = {.text = "a success", .target = shown_url(row[3].raw())};
     return out;
   }
 };

@@ -14,7 +14,7 @@ from customer_rig import Rig
 from durable_nodes import SERVERS, Node, available
 
 CUSTOMERS, KEYS, NODES = 6, 3, 2
-OPTIONS = 'retrySchedule: "%s", lease: "{{lease}}"' % ",".join(["20ms"] * 20 + ["1h"])
+OPTIONS = 'retrySchedule: "' + "20ms," * 20 + '1h", lease: "{{lease}}"'
 
 
 def check(owed, got, ended=()):

@@ -39,7 +39,8 @@ class Api(Case):
         expired = self.api("POST", "/links", {"validFor": "0s"}, 201)["url"].partition("#")[2]
         document = self.rig.ask("GET", "/hooks/api/openapi.json")[1]
         validate(document)
-        operations = [(method.upper(), path.removeprefix("/customers/{customer}")) for path, methods in document["paths"].items() for method in methods]
+        operations = [(method.upper(), path.removeprefix("/customers/{customer}"))
+                      for path, methods in document["paths"].items() for method in methods]
         self.assertEqual(len(operations), 15)
         state = "SELECT * FROM drom_hooks_endpoints", "SELECT * FROM drom_hooks_attempts", "SELECT * FROM drom_timer"
         before = [self.rig.sql(query) for query in state]
@@ -67,7 +68,8 @@ class Api(Case):
                             "no field 'URL'": {"URL": url}, "a JSON object": b"[", "a list of texts": {"url": url, "eventTypes": "a"},
                             "without commas": {"url": url, "eventTypes": ["a,b"]}, "from 0": {"url": url, "rateLimit": -1},
                             "sender's own": {"url": url, "headers": {"Webhook-ID": "x"}}, "24 to 64": {"url": url, "secret": "whsec_YQ=="},
-                            "HTTP does not allow": {"url": url, "headers": {"A": "b\r\nHost: c"}}, "8 KB": {"url": url, "description": "\0"}}.items():
+                            "HTTP does not allow": {"url": url, "headers": {"A": "b\r\nHost: c"}},
+                            "8 KB": {"url": url, "description": "\0"}}.items():
             self.assertIn(cause, self.api("POST", "/endpoints", body, 400)["error"]["message"])
         self.api("POST", "/endpoints", {"url": url + "?a=b\r\nX: y", "id": "a/b ü"}, 201, customer="c%2Fd")
         self.assertEqual(self.api("POST", "/endpoints/a%2Fb%20%C3%BC/test", customer="c%2Fd")["status"], 200)
@@ -129,9 +131,14 @@ class Blocks(Case):
           name: trip
           correlation: {constant: one}
           steps:
-            - sagaStep: {name: book, action: "customer-webhooks:hooks?type=booked&key=k", compensation: "customer-webhooks:hooks?type=undone&key=k"}
+            - sagaStep:
+                name: book
+                action: customer-webhooks:hooks?type=booked&key=k
+                compensation: customer-webhooks:hooks?type=undone&key=k
             - sagaStep: {name: pay, maxAttempts: 1, action: "direct:refuse"}
-- route: {errorHandler: {noErrorHandler: {}}, from: {uri: "direct:refuse", steps: [throwException: {exceptionType: data, message: no money}]}}
+- route:
+    errorHandler: {noErrorHandler: {}}
+    from: {uri: "direct:refuse", steps: [throwException: {exceptionType: data, message: no money}]}
 - from: {uri: "platform-http:/fail", steps: [throwException: {exceptionType: data, message: wrong}]}
 """
 
@@ -147,7 +154,8 @@ class Blocks(Case):
         self.assertEqual([one.headers["eventType"] for one in requests], ["booked", "booked", "undone", "letter"])
         self.assertEqual(len({one.headers["webhook-id"] for one in requests}), 3)
         self.assertEqual(node.stop(), 0)
-        doctor = subprocess.run([PROGRAM, "doctor", self.rig.folder / "routes.yaml", f"-Ddrom.http.port={node.port}"], capture_output=True, text=True, check=False)
+        doctor = subprocess.run([PROGRAM, "doctor", self.rig.folder / "routes.yaml", f"-Ddrom.http.port={node.port}"],
+                                capture_output=True, text=True, check=False)
         self.assertEqual(doctor.returncode, 0, doctor.stdout)
         self.assertIn("webhooks hooks", doctor.stdout)
 
@@ -187,8 +195,10 @@ class Requests(Case):
         self.rig = self.enterContext(Rig(PROGRAM, "sqlite", hooks='caFile: "{{ca}}"'))
         for name in ("known", "unknown"):
             pem = self.rig.folder / f"{name}.pem"
-            subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=" + name,
-                            "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", pem.with_suffix(".key"), "-out", pem], check=True, capture_output=True)
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                            "-subj", "/CN=" + name,
+                            "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", pem.with_suffix(".key"), "-out", pem],
+                           check=True, capture_output=True)
             tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             tls.load_cert_chain(pem, pem.with_suffix(".key"))
             if name == "known":
@@ -224,5 +234,6 @@ class Keys(Case):
         self.restart(self.NEW)
         self.deliver(3)
         self.deliver(4, "idle")
-        self.assertEqual([Webhook(SECRET).verify(one.body, dict(one.headers)) for one in self.rig.endpoints.requests["/acme/one"]], [1, 2, 3])
+        self.assertEqual([Webhook(SECRET).verify(one.body, dict(one.headers)) for one in self.rig.endpoints.requests["/acme/one"]],
+                         [1, 2, 3])
         self.assertNotRegex(self.rig.log(), f"{self.OLD}|{self.NEW}|whsec_")

@@ -75,7 +75,8 @@ class Deliveries:
         self.publish(2)
         self.until(lambda: (self.taken(), self.taken("orders")), ([1, 2], [2]))
         ids = [one.headers["webhook-id"] for one in self.rig.endpoints.requests[self.path]]
-        self.assertEqual(ids, [row[0] for row in self.rig.sql(f"SELECT event_id FROM outbox_hooks WHERE headers LIKE '%{self.customer}%' ORDER BY id")])
+        self.assertEqual(ids, [row[0] for row in self.rig.sql(
+            f"SELECT event_id FROM outbox_hooks WHERE headers LIKE '%{self.customer}%' ORDER BY id")])
         request = self.rig.endpoints.requests[self.path][1]
         self.assertEqual(Webhook(SECRET).verify(request.body, dict(request.headers)), 2)
         self.assertEqual((request.headers["eventType"], request.headers["Authorization"]), ("order.created", "Bearer mine"))
@@ -132,7 +133,8 @@ class Deliveries:
         self.add(404)
         self.publish(1, 2)
         self.until(lambda: len(self.outcomes()), 2)
-        self.rig.sql(f"UPDATE drom_patient_endpoints SET url = '{self.rig.endpoints.url}/{self.customer}/new' WHERE customer = '{self.customer}'")
+        self.rig.sql(f"UPDATE drom_patient_endpoints SET url = '{self.rig.endpoints.url}/{self.customer}/new' "
+                     f"WHERE customer = '{self.customer}'")
         self.until(lambda: self.taken("new"), [1, 2])
 
     def test_a_paused_endpoint_keeps_its_events_in_order(self):
@@ -141,14 +143,16 @@ class Deliveries:
         for key in ("a", "b", "c"):
             self.publish(*[f"{key}{n:02}" for n in range(30)], key=key)
         self.until(lambda: (len(self.taken("other")), self.api("GET")["waiting"]), (90, 90))
-        self.assertIn("Waits for its turn in deliveries hooks", self.rig.drom("trace", self.rig.endpoints.requests[f"/{self.customer}/other"][0].headers["webhook-id"]).stdout)
+        self.assertIn("Waits for its turn in deliveries hooks",
+                      self.rig.drom("trace", self.rig.endpoints.requests[f"/{self.customer}/other"][0].headers["webhook-id"]).stdout)
         self.assertEqual(self.taken(), [])
         self.rig.sql(f"UPDATE drom_hooks_endpoints SET state = 'active' WHERE customer = '{self.customer}'")
         self.until(lambda: len(self.taken()), 90)
         self.assertEqual(sorted(self.taken(), key=lambda payload: payload[0]), sorted(self.taken()))
 
     def notices(self):
-        return [json.loads(row[0]) for row in self.rig.sql(f"SELECT payload FROM outbox_notices WHERE type = 'endpoint.disabled' AND payload LIKE '%{self.customer}%'")]
+        return [json.loads(row[0]) for row in self.rig.sql(
+            f"SELECT payload FROM outbox_notices WHERE type = 'endpoint.disabled' AND payload LIKE '%{self.customer}%'")]
 
     def test_410_disables_it_and_loses_nothing(self):
         self.add(410)
@@ -157,7 +161,8 @@ class Deliveries:
         self.publish(3)
         self.until(self.outcomes, ["failed"] * 3)
         (notice,) = self.notices()
-        self.assertEqual((notice["customer"], notice["endpoint"], notice["reason"]), (self.customer, "one", "the endpoint answered 410 Gone"))
+        self.assertEqual((notice["customer"], notice["endpoint"], notice["reason"]),
+                         (self.customer, "one", "the endpoint answered 410 Gone"))
         self.assertEqual((self.column("state"), len(self.rig.endpoints.requests[self.path])), ("disabled", 1))
         traced = self.rig.drom("trace", self.rig.endpoints.requests[self.path][0].headers["webhook-id"]).stdout
         self.assertIn("Ended as failed in webhooks hooks: the endpoint answered 410 Gone", traced)
@@ -218,8 +223,9 @@ class Deliveries:
         self.add(state="paused")
         self.rig.insert_endpoint(self.customer + "2", "one", state="paused")
         twelve = " UNION ALL ".join(f"SELECT {n} AS n" for n in range(12))
-        self.rig.sql(f"""INSERT INTO outbox_hooks (headers) SELECT CASE WHEN a.n + b.n + c.n = 33 THEN '{{"customer": "{self.customer}2"}}' """
-                     f"""ELSE '{{"customer": "{self.customer}"}}' END FROM ({twelve}) AS a, ({twelve}) AS b, ({twelve}) AS c ORDER BY a.n + b.n + c.n""")
+        self.rig.sql(f"""INSERT INTO outbox_hooks (headers) SELECT CASE WHEN a.n + b.n + c.n = 33
+                         THEN '{{"customer": "{self.customer}2"}}' ELSE '{{"customer": "{self.customer}"}}' END
+                         FROM ({twelve}) AS a, ({twelve}) AS b, ({twelve}) AS c ORDER BY a.n + b.n + c.n""")
         self.until(lambda: self.api("GET")["waiting"], 12**3 - 1)
         line = int(self.column("seq"))
         self.assertLess(self.rig.count(f"drom_timer WHERE size = {line} AND seq < (SELECT min(seq) FROM drom_timer WHERE size > {line} "
@@ -231,9 +237,11 @@ class Deliveries:
         self.publish(1)
         self.until(lambda: self.outcomes()[-1:], ["failed"])
         self.assertIn("the endpoint cannot be used", self.api("GET", "/attempts")[0]["error"])
-        self.api("PATCH", "", {"url": self.rig.endpoints.url + self.path, "rateLimit": 5, "eventTypes": ["a.*"], "description": "é€😀", "headers": {"A": "b"}})
+        self.api("PATCH", "", {"url": self.rig.endpoints.url + self.path, "rateLimit": 5, "eventTypes": ["a.*"], "description": "é€😀",
+                               "headers": {"A": "b"}})
         self.assertEqual(self.api("POST", "/test")["outcome"], "delivered")
-        self.assertEqual([self.api("GET")[field] for field in ("rateLimit", "eventTypes", "description", "error")], [5, ["a.*"], "é€😀", ""])
+        self.assertEqual([self.api("GET")[field] for field in ("rateLimit", "eventTypes", "description", "error")],
+                         [5, ["a.*"], "é€😀", ""])
         self.api("DELETE", status=204)
 
     def test_any_bytes_can_be_logged(self):
@@ -252,7 +260,8 @@ class Deliveries:
         self.assertEqual(self.rig.ask("POST", f"/brief/api/customers/{self.customer}/links", {"validFor": "1ms"})[0], 201)
         self.publish(1)
         self.until(self.taken, [1])
-        self.until(lambda: [self.rig.count(table) for table in ("drom_timer WHERE name = 'deliveries:brief'", "drom_brief_attempts", "drom_brief_links")], [0, 0, 0])
+        self.until(lambda: [self.rig.count(table)
+                            for table in ("drom_timer WHERE name = 'deliveries:brief'", "drom_brief_attempts", "drom_brief_links")], [0, 0, 0])
 
 
 class Sqlite(Deliveries, unittest.TestCase):
@@ -273,7 +282,8 @@ class Postgres(Deliveries, unittest.TestCase):
         self.publish(*range(43), key=None)
         self.until(lambda: len(self.outcomes()), 43)
         # A busy machine can only make it slower.
-        start = self.rig.sql(f"SELECT (extract(epoch FROM min(created_at)) * 1000)::bigint FROM outbox_hooks WHERE headers LIKE '%{self.customer}%'")
+        start = self.rig.sql("SELECT (extract(epoch FROM min(created_at)) * 1000)::bigint FROM outbox_hooks "
+                             f"WHERE headers LIKE '%{self.customer}%'")
         last = self.rig.sql(f"SELECT max(sent_at) FROM drom_hooks_attempts WHERE customer = '{self.customer}'")
         self.assertGreaterEqual(int(last[0][0]) - int(start[0][0]), 1800)
 

@@ -103,7 +103,8 @@ class Rig(Cluster):
     def insert_events(self, events, bean="hooks"):
         """Each is customer, key, type and payload."""
         column = {"mysql": "`key`", "sqlserver": "[key]"}.get(self.kind, "key")
-        rows = [f"""('{key}', '{kind}', '{json.dumps(payload)}', '{{"customer": "{customer}"}}')""" for customer, key, kind, payload in events]
+        rows = [f"""('{key}', '{kind}', '{json.dumps(payload)}', '{{"customer": "{customer}"}}')"""
+                for customer, key, kind, payload in events]
         for first in range(0, len(rows), 500):
             self.sql(f"INSERT INTO outbox_{bean} ({column}, type, payload, headers) VALUES {', '.join(rows[first:first + 500])}")
 
