@@ -7,7 +7,7 @@ from functools import partial
 from itertools import pairwise
 
 import documents
-from programs import Program, camel, drom, filled
+from programs import HERE, Program, camel, drom, filled
 from results import SCALE, Race, require_equal
 
 WARM_UP, TURN = 15 * SCALE, 1.5
@@ -15,6 +15,10 @@ SUM_IN_LUA = 'lua: "local sum = 0; for _, item in ipairs(body.items) do sum = su
 SUM_IN_GROOVY = 'groovy: "def sum = 0; for (item in body.items) { sum += item.n * item.price }; return sum"'
 SPLIT = '- split: { simple: "${body[items]}", steps: [{ setHeader: { name: sku, simple: "${body[sku]}" } }] }'
 AS_DOM = "- convertBodyTo: { type: org.w3c.dom.Document }"  # else Camel parses for each expression
+RESHAPE = "{id, customer, total: (.items | map(.n * .price) | add), bulk: [.items[] | select(.n > 7) | .sku]}"
+WITH_DEF = "def total(f): map(f) | add; def cost: .n * .price; {id, total: (.items | total(cost)), pieces: (.items | total(.n))}"
+WITH_CAPTURE = r'{id} + ("\(.customer)-\(.id)@example.com" | capture("^(?<user>[a-z]+)-(?<number>\\d+)@(?<host>.+)$"))'
+XSLT = f"- to: xslt:file:{HERE}/routes/invoice.xsl"
 
 
 def rate(program: Program, exchanges: int, seconds: float) -> float:
@@ -44,14 +48,22 @@ def race(title: str, target: float, route: str, hundreds: int, body: str, ours: 
                 partial(rate, native, 100 * hundreds, TURN), partial(rate, jvm, 100 * hundreds, TURN))
 
 
+def jq_race(title: str, hundreds: int, body: str, program: str) -> Iterator[Race]:
+    step = f"- setBody: {{ jq: {json.dumps(program)} }}"
+    return race(title, 2, "jq.yaml", hundreds, body, step, step)
+
+
 ORDER = documents.order_json("${body}")
 RACES: dict[str, Callable[[], Iterator[Race]]] = {
     "json": partial(race, "ten steps on JSON", 4, "json.yaml", 100, documents.invoice_json()),
     "split": partial(race, "the same with a split", 5, "json.yaml", 100, documents.invoice_json(), SPLIT, SPLIT),
     "jsonpath": partial(race, "jsonpath", 3, "jsonpath.yaml", 50, ORDER),
     "csv": partial(race, "CSV to JSON", 2, "csv.yaml", 50, documents.customers_csv()),
-    "jq": partial(race, "jq on 10 items", 2, "jq.yaml", 50, ORDER),
-    "jq-large": partial(race, "jq on 300 items", 2, "jq.yaml", 2, documents.order_json("${body}", 300)),
+    "jq": partial(jq_race, "jq on 10 items", 50, ORDER, RESHAPE),
+    "jq-large": partial(jq_race, "jq on 300 items", 2, documents.order_json("${body}", 300), RESHAPE),
+    "jq-def": partial(jq_race, "jq with def", 50, ORDER, WITH_DEF),
+    "jq-capture": partial(jq_race, "jq with capture", 50, ORDER, WITH_CAPTURE),
+    "xslt": partial(race, "XSLT on 10 items", 1, "step.yaml", 10, documents.order_xml("${body}"), XSLT, XSLT),
     "xpath": partial(race, "xpath", 3, "xpath.yaml", 10, documents.order_xml("${body}"), "", AS_DOM),
     "lua": partial(race, "lua", 1.2, "script.yaml", 50, ORDER, SUM_IN_LUA, SUM_IN_GROOVY, "Camel with Groovy"),
 }

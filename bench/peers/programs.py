@@ -19,7 +19,7 @@ SCRATCH = tempfile.TemporaryDirectory(prefix="drom-peers.")
 LOGGER = "org.slf4j:slf4j-simple:2.0.17"
 CAMEL = (
     *(f"org.apache.camel:camel-{module}:4.22.3" for module in
-      "main core yaml-dsl timer direct log bean jackson xpath csv platform-http-vertx kafka".split()),
+      "main core yaml-dsl timer direct log bean jackson xpath xslt csv platform-http-vertx kafka".split()),
     "org.apache.camel:camel-jsonpath:4.18.0", "org.apache.camel:camel-groovy:4.18.0", "org.apache.camel:camel-jq:4.14.0", LOGGER)
 SPRING = ("org.springframework.amqp:spring-rabbit:4.1.0", LOGGER)
 DEBEZIUM = ("io.debezium:debezium-connector-postgres:3.7.1.Final", "org.apache.kafka:connect-runtime:4.3.1",

@@ -6,6 +6,7 @@
 #include "config/language_specs.hpp"
 #include "config/resource.hpp"
 #include "config/simple_text.hpp"
+#include "config/slow_ways.hpp"
 #include "expr/host.hpp"
 #include "generated/header_names.hpp"
 
@@ -138,6 +139,7 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
   for (size_t i = before; i < diagnostics.items().size(); ++i)
     if (diagnostics.items()[i].severity == Severity::error) return nullptr;
   if (const LanguageInfo* const info = plugin(language)) {
+    SlowWays::compiling(written.where);
     ExpressionPtr out = info->compile(text, use, config, error);
     if (!out && error.what.empty()) error.what = "the text is no expression of " + language;
     return out;

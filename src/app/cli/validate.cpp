@@ -5,6 +5,7 @@
 #include "app/cli/common.hpp"
 #include "app/cli/upgrade_hints.hpp"
 #include "app/summary.hpp"
+#include "config/slow_ways.hpp"
 #include "engine/catalog/catalog_names.hpp"
 
 namespace drom::cli {
@@ -13,6 +14,7 @@ namespace {
 struct ValidateOptions {
   FileOptions files;
   bool each = false;
+  bool verbose = false;
   size_t threads = 1;
   std::string upgrade_from;
 };
@@ -64,11 +66,13 @@ int validate(const ValidateOptions& options) {
   }
   EngineOptions engine_options = checking();
   engine_options.threads = options.threads;
+  SlowWays slow;
   const std::unique_ptr<App> app = load_files(options.files, std::move(engine_options), exit_code);
   const bool loaded = app != nullptr;
   if (loaded)
     for (const RoutePlacement& route : app->engine().placement())
       std::printf("%s\n", route.text().c_str());
+  if (loaded && options.verbose) std::fputs(slow.text.c_str(), stdout);
   if (loaded && !options.upgrade_from.empty())
     print_upgrade_hints(inputs.files, app->registry(), options.upgrade_from);
   const bool folder = std::ranges::any_of(options.files.files, [](const std::string& name) {
@@ -92,6 +96,9 @@ void add_validate(CLI::App& app, int& exit_code) {
   add_file_options(*verb, options->files, false);
   verb->add_flag("--each", options->each,
                  "Checks each file as a program of its own, and prints only the summary");
+  verb->add_flag("--verbose", options->verbose,
+                 "Also prints each expression that takes a slow way, and why")
+      ->excludes("--each");
   verb->add_option("--upgrade-from", options->upgrade_from,
                    "Also prints the steps that can get another result than in this release")
       ->check(CLI::IsMember({"0.1.0", "0.2.0"}))

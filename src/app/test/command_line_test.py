@@ -35,6 +35,22 @@ class CommandLine(unittest.TestCase):
                 *hints, last = ran.stdout.splitlines() or [ran.stderr]
                 self.assertEqual(([hint.split(":")[1] for hint in hints], last), (places, "OK"))
 
+    def test_validate_names_the_slow_expressions(self):
+        with tempfile.TemporaryDirectory() as folder:
+            (Path(folder) / "a.yaml").write_text("""\
+- from:
+    uri: direct:a
+    steps:
+      - setBody: {jq: "def f: .a; f"}
+      - setBody: {jq: ".a | transpose"}
+      - log: "${jq(tostream)}"
+      - setBody: {lua: "return xpcall(tostring, tostring, 1)"}
+""")
+            plain, verbose = (subprocess.check_output([PROGRAM, "validate", "a.yaml", *flags], cwd=folder, text=True) for flags in ([], ["--verbose"]))
+            *slow, last = verbose.splitlines()
+            self.assertEqual((plain, last), ("OK\n", "OK"))
+            self.assertEqual([(line.split(":")[1], line.split()[-1]) for line in slow], [("5", "transpose/0"), ("6", "tostream/0"), ("7", "xpcall")])
+
     def test_a_log_endpoint_that_is_off_prints_nothing(self):
         with tempfile.TemporaryDirectory() as folder:
             (Path(folder) / "a.yaml").write_text(

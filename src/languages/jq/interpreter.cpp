@@ -12,6 +12,7 @@ extern "C" {
 #include "drom/base/json.hpp"
 #include "expr/scan.hpp"
 #include "languages/jq/long_numbers.hpp"
+#include "languages/jq/old_syntax.hpp"
 
 namespace drom::jq {
 namespace {
@@ -282,8 +283,7 @@ Result<void> check_words(std::string_view text) {
 // libjq does not tell its version, so the functions that it knows must.
 std::string version_hint(jq_state* state) {
   jq_set_error_cb(state, [](void*, jv problem) { jv_free(problem); }, nullptr);
-  if (!jq_compile(state, "pick(.a)"))
-    return "this is jq 1.6, where `if` needs `else` and `.a.[0]` is written `.a[0]`";
+  if (!jq_compile(state, "pick(.a)")) return "this is jq 1.6";
   return jq_compile(state, "trim") ? "this is jq 1.8 or later" : "this is jq 1.7";
 }
 
@@ -336,7 +336,11 @@ class Interpreter {
     jq_set_error_cb(
         state.get(), [](void* all, jv one) { *static_cast<std::string*>(all) += take_text(one); },
         &problems);
-    if (!jq_compile(state.get(), (std::string(kPrelude) + text).c_str()))
+    const auto compiles = [&](const std::string& program) {
+      problems.clear();
+      return jq_compile(state.get(), (std::string(kPrelude) + program).c_str()) != 0;
+    };
+    if (!compiles(text) && !compiles(in_old_syntax(text)))
       return syntax_error(problems, version_hint(state.get()));
     jq_set_error_cb(state.get(), nullptr, nullptr);
     if (programs_.size() >= kProgramsMax) programs_.erase(programs_.begin());

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "config/language_specs.hpp"
+#include "config/slow_ways.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/registry.hpp"
 #include "expr/abilities.hpp"
@@ -70,7 +71,9 @@ class Jq final : public SandboxedExpression, public Selection {
     if (options.text("resultType").starts_with("com.fasterxml.jackson.databind."))
       type_ = expr::TypeName::any;
     fields_ = plain_fields(text_);
-    direct_ = jq::direct::Program::compile(text_);
+    std::string why;
+    direct_ = jq::direct::Program::compile(text_, &why);
+    if (!direct_) SlowWays::note("jq runs in a child process, not in the engine: " + why);
     steps_max_ =
         jq::direct::steps_within(options.duration("maxCpuTime"), options.integer("maxMemory"));
     // A child that starts late compiles the program within the budget of a message.

@@ -146,6 +146,22 @@ TEST_F(Jq, HasPickAndAbsInEveryVersion) {
         {{"pick(.a.b)", R"({"a":{"b":-2}})"}, {".a.b | abs", "2"}});
 }
 
+TEST_F(Jq, ReadsNewerSyntaxInEveryVersion) {
+  // The second start leaves the program to libjq.
+  for (const std::string start : {"", "def r: r; "})
+    for (const auto& [text, output] : std::initializer_list<std::pair<const char*, const char*>>{
+             {"[.a[] | if . == 1 then 0 elif . == 5 then 6 end]", "[0,2]"},
+             {"if .end then if .no then 1 end.end else 2 end", "refused: jq: syntax error"},
+             {"if .end then (if .no then 1 end).end else 2 end", "3"},
+             {R"~(.a.[0], ."a".[1], "\(.a?.[0]).[0] if {a: end")~", R"([1,2,"1.[0] if {a: end"])"},
+             {"{end: .end + 1, if: if .no then 1, 2 else 3 end # a, b}\n, b: .no // 5 | -.}",
+              R"({"end":4,"if":3,"b":-5})"},
+             {". as {a: [$x], $a} | {$x, y: {z: $x * 2}, (.a | tojson): $a[1:]}",
+              R"({"x":1,"y":{"z":2},"[1,2]":[2]})"},
+             {"{a: 1 + 1,\nb: }", "refused: jq: syntax error, unexpected '}' in line 2"}})
+      check(R"({"a":[1,2],"end":3})", {{start + text, output}});
+}
+
 TEST_F(Jq, NamesItsVersionInASyntaxError) {
   ExpressionError error;
   EXPECT_FALSE(registry.languages().compile({"jq", "", {}, nullptr, {}}, "if", use,

@@ -153,6 +153,14 @@ constexpr Guard kGuards[] = {{"_G", "collectgarbage", guarded<never>},
 
 }  // namespace
 
+std::string_view unbounded_function_in(std::string_view script) {
+  for (const Guard& guard : kGuards)
+    if (guard.function == guarded<never> && std::string_view(guard.library) == "_G" &&
+        script.find(guard.name) != std::string_view::npos)
+      return guard.name;
+  return {};
+}
+
 void guard_libraries(lua_State* state) {
   for (const Guard& guard : kGuards) {
     lua_getglobal(state, guard.library);

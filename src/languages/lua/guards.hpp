@@ -3,10 +3,13 @@
 #pragma once
 
 #include <lua5.4/lua.hpp>
+#include <string_view>
 
 namespace drom::lua {
 
 // Call it after open_libraries(). A guarded function keeps its results and its error texts.
 void guard_libraries(lua_State* state);
+// A function in `script` whose calls are never let through; empty if it names none.
+std::string_view unbounded_function_in(std::string_view script);
 
 }  // namespace drom::lua

@@ -2,10 +2,12 @@
 #include <span>
 
 #include "config/language_specs.hpp"
+#include "config/slow_ways.hpp"
 #include "drom/spi/registry.hpp"
 #include "expr/abilities.hpp"
 #include "expr/scan.hpp"
 #include "expr/variables.hpp"
+#include "languages/lua/guards.hpp"
 #include "languages/lua/in_process.hpp"
 #include "languages/lua/interpreter.hpp"
 #include "spi/sandboxed_expression.hpp"
@@ -60,6 +62,8 @@ class Lua final : public SandboxedExpression, public Script {
 
   bool configure(const Config& options, ExpressionError& error) {
     settings_ = options.integer("maxSteps");
+    if (const std::string_view name = lua::unbounded_function_in(text_); !name.empty())
+      SlowWays::note("lua starts again in a child process when it calls " + std::string(name));
     in_process_.emplace(text_, options.integer("maxSteps"));
     for (const auto& [name, text] : {std::pair{"exception", "${exception.message}"},
                                      {"exchangeId", "${exchangeId}"},

@@ -5,7 +5,8 @@ namespace drom::jq::direct {
 namespace {
 
 Function function_named(std::string_view name, size_t arguments) {
-  for (const std::span<const NamedFunction> table : {collection_functions(), text_functions()})
+  for (const std::span<const NamedFunction> table :
+       {collection_functions(), text_functions(), date_functions()})
     for (const NamedFunction& entry : table)
       if (entry.name == name && entry.arguments == arguments) return entry.function;
   return nullptr;
@@ -31,6 +32,9 @@ struct Composer {
   const Node* compare(const Node* left, std::string_view symbol, Value right) {
     return tree.call(operator_named(symbol), left, tree.literal(std::move(right)));
   }
+  const Node* in_iso(std::string_view name) {
+    return make_builtin(tree, name, {tree.literal("%Y-%m-%dT%H:%M:%SZ")});
+  }
 
   const Node* compose(std::string_view name) {
     if (name == "null") return tree.literal({});
@@ -40,6 +44,9 @@ struct Composer {
     if (name == "first" || name == "last")
       return tree.add(Op::index, {self, tree.literal(name == "first" ? 0 : -1)});
     if (name == "any" || name == "all") return compose(name, items(), self);
+    if (name == "todate" || name == "todateiso8601") return in_iso("strftime");
+    if (name == "fromdate" || name == "fromdateiso8601")
+      return pipe(in_iso("strptime"), named("mktime"));
     if (name == "values") return select(compare(self, "!=", {}));
     if (name == "paths")
       return pipe(tree.add(Op::path, {named("recurse")}), select(compare(named("length"), ">", 0)));
@@ -85,34 +92,32 @@ struct Composer {
     return tree.call(operator_named("//"), make_builtin(tree, name, {single(f)}),
                      pipe(single(g), named("tostring")));
   }
-};
 
-// test, sub and gsub, if all their arguments are literal texts.
-const Node* make_search(Tree& tree, std::string_view name,
-                        const std::vector<const Node*>& arguments) {
-  const size_t needed = name == "test" ? 1 : 2;
-  if (arguments.size() != needed && arguments.size() != needed + 1) return nullptr;
-  for (const Node* const argument : arguments)
-    if (argument->op != Op::literal || !argument->value.is_text()) return nullptr;
-  const std::string_view flags = arguments.size() > needed ? arguments.back()->value.raw() : "";
-  if (flags.find_first_not_of("gi") != std::string_view::npos) return nullptr;
-  using enum Pattern::Use;
-  const bool global = name == "gsub" || flags.find('g') != std::string_view::npos;
-  std::optional<Pattern> pattern =
-      Pattern::compile(arguments[0]->value.raw(), flags.find('i') != std::string_view::npos,
-                       global        ? all
-                       : needed == 1 ? test
-                                     : first);
-  if (!pattern) return nullptr;
-  const int64_t number = std::ssize(tree.patterns);
-  tree.patterns.push_back(std::move(*pattern));
-  if (needed == 1) return tree.call(test_pattern, tree.identity, tree.literal(number));
-  std::string replacement;
-  for (const char c : arguments[1]->value.raw())
-    replacement.append(c == '$' || c == '\\' ? "\\" : "") += c;
-  return tree.call(replace_pattern, tree.identity,
-                   tree.literal(List{number, replacement, !global}));
-}
+  // The argument of a search function.
+  const Node* pattern(const Node* text, const Node* flags) {
+    if (text->op != Op::literal || flags->op != Op::literal)
+      return list(tree.add(Op::comma, {single(text), single(flags)}));
+    if (!text->value.is_text() || (!flags->value.is_text() && !flags->value.is_null()))
+      return nullptr;
+    std::optional<Pattern> compiled = Pattern::compile(text->value.raw(), flags->value.raw());
+    if (!compiled) return nullptr;
+    tree.patterns.push_back(std::move(*compiled));
+    return tree.literal(std::ssize(tree.patterns) - 1);
+  }
+
+  const Node* search(const NamedFunction& entry, const std::vector<const Node*>& arguments) {
+    const bool flagged = arguments.size() == entry.arguments + 1 && entry.name != "scan";
+    if (arguments.size() != entry.arguments && !flagged) return nullptr;
+    const Node* const argument = pattern(arguments[0], flagged ? arguments.back() : named("null"));
+    if (!argument) return nullptr;
+    const Node* const found = tree.call(entry.function, self, argument);
+    if (entry.name == "test" || entry.name == "split") return found;
+    if (entry.arguments == 1) return pipe(found, items());
+    const Node* const piece =
+        tree.add(Op::branch, {compare(named("type"), "==", "string"), self, single(arguments[1])});
+    return pipe(found, pipe(map(piece), named("add")));
+  }
+};
 
 }  // namespace
 
@@ -120,8 +125,9 @@ const Node* make_builtin(Tree& tree, std::string_view name,
                          const std::vector<const Node*>& arguments) {
   if (const Function function = function_named(name, arguments.size()))
     return tree.call(function, tree.identity, arguments.empty() ? tree.identity : arguments[0]);
-  if (name == "test" || name == "sub" || name == "gsub") return make_search(tree, name, arguments);
   Composer composer{tree};
+  for (const NamedFunction& entry : search_functions())
+    if (entry.name == name) return composer.search(entry, arguments);
   switch (arguments.size()) {
     case 0: return composer.compose(name);
     case 1: return composer.compose(name, arguments[0]);

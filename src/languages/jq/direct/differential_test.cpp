@@ -98,9 +98,31 @@ class Generator {
     }
     if (kind == 3) return one_in(2) ? Value() : Value(one_in(2));
     if (kind == 2)
-      return pick({"", "a", "b", "ab", "a,b,", "Zoë 😀", "12", "1.50", "-3", "007",
-                   "[1,{\"a\":2.0}]", "x\"\\\n\t\b\x7F", "it's", "A-b c\n", "aB  1.5 é", "nan",
-                   " 1", "key"});
+      return pick({"",
+                   "a",
+                   "b",
+                   "ab",
+                   "a,b,",
+                   "Zoë 😀",
+                   "12",
+                   "1.50",
+                   "-3",
+                   "007",
+                   "[1,{\"a\":2.0}]",
+                   "x\"\\\n\t\b\x7F",
+                   "it's",
+                   "A-b c\n",
+                   "aB  1.5 é",
+                   "nan",
+                   " 1",
+                   "key",
+                   "2024-02-29T13:05:09Z",
+                   "1969-12-31T23:59:59Z",
+                   "2023-02-30T00:00:00Z",
+                   "2031-07-04",
+                   "YWI=",
+                   " aб_1 b ",
+                   "a\r\n"});
     if (!one_in(4)) return static_cast<int>(below(9)) - 2;
     return *read_json(one_in(4) ? pick({"9007199254740993", "-9007199254740993", "1e-7", "1e22",
                                         "1.123456789012345678", "9007199254740991", "-0.0"})
@@ -137,15 +159,32 @@ class Generator {
     return out;
   }
 
-  std::string pattern() {
-    std::string out = one_in(5) ? "^" : "";
+  std::string pattern() { return to_json((one_in(20) ? "(?i)" : "") + sequence(2)); }
+
+  std::string sequence(int depth) {
+    std::string out(one_in(5) ? pick({"^", "^", "\\b", "\\A"}) : "");
     for (size_t left = 1 + below(3); left > 0; --left) {
-      out += pick({"a",     "b",       "B",       ",",         " ",      "ë",     "1",    ".",
-                   ".",     "\\.",     "\\d",     "\\w",       "\\s",    "\\W",   "\\S",  "\\n",
-                   "[a-z]", "[^a-c,]", "[\\d_-]", "[A-Z0-9.]", "[^\\s]", "(a|b)", "(1|)", "a|b"});
-      if (one_in(3)) out += pick({"+", "+", "*", "?", "{2}", "{0,2}"});
+      if (depth > 0 && one_in(4))
+        out += std::string(pick({"(", "(?:", "(?<a>", "(?<b>"})) + sequence(depth - 1) +
+               (one_in(3) ? "|" + sequence(0) : "") + ")";
+      else
+        out += pick({"a",           "b",
+                     "B",           ",",
+                     " ",           "ë",
+                     "1",           ".",
+                     ".",           "\\.",
+                     "\\d",         "\\w",
+                     "\\s",         "\\W",
+                     "\\S",         "\\n",
+                     "[a-z]",       "[^a-c,]",
+                     "[\\d_-]",     "[A-Z0-9.]",
+                     "[^\\s]",      "(a|b)",
+                     "(1|)",        "a|b",
+                     "[[:space:]]", "[-,[:alpha:]]",
+                     "[{-}é]",      "\\D"});
+      if (one_in(3)) out += pick({"+", "+", "*", "?", "{2}", "{0,2}", "{1,}", "+?", "*?"});
     }
-    return to_json(out + (one_in(5) ? "$" : ""));
+    return out += one_in(5) ? pick({"$", "$", "\\b", "\\z"}) : "";
   }
 
   std::string_view form_for(const Value& in) {
@@ -167,6 +206,11 @@ class Generator {
                    "tostring",
                    "tonumber",
                    "todate",
+                   "gmtime",
+                   "(. * 86401.5 | gmtime | mktime, todate)",
+                   "(. * 40000000 | strftime(\"%a %e %b %Y, %j %I:%M %p %z %u\"))",
+                   "(. * 40000000 | todate | fromdate)",
+                   "(tostring | strptime(\"%s\"))",
                    "[range(. % 5)]",
                    "[range(1; . % 4 + 0.5)]",
                    ". < N",
@@ -175,7 +219,10 @@ class Generator {
                    "@uri"});
     if (in.is_text() && one_in(3))
       return pick({"test(R)", "test(R; \"i\")", "sub(R; T)", "gsub(R; T)",
-                   "gsub(R; \"$1\\\\\"; \"i\")", "sub(R; T; \"g\")"});
+                   "gsub(R; \"$1\\\\\"; \"i\")", "sub(R; T; \"g\")", "capture(R)",
+                   "[capture(R; \"g\")]", "(capture(R)? // N)", "match(R)", "[match(R; \"gi\")]",
+                   "[scan(R)]", "[splits(R)]", "split(R; null)", "gsub(R; \"<\\(.a)>\")",
+                   "sub(R; .b)", "gsub(R; E)", "(R as $r | test($r), gsub($r; T))", "test(.)"});
     if (in.is_text())
       return pick({". + T",
                    "length",
@@ -204,7 +251,11 @@ class Generator {
                    "header(.)",
                    "in({a: 1})",
                    "(tonumber | tostring)",
-                   "(fromjson | tojson)"});
+                   "(fromjson | tojson)",
+                   "@base64d",
+                   "fromdate",
+                   "(fromdate? // N)",
+                   "(.[:10] | strptime(\"%Y-%m-%d\") | ., mktime, strftime(\"%d.%m.%y %A\"))"});
     if (in.is_list())
       return pick({"map(I)",
                    "map(I)",
@@ -306,6 +357,20 @@ class Generator {
                  "try (E)",
                  "if P == P then E elif P then N else empty end",
                  "try (E) catch T",
+                 "try (E) catch length",
+                 "if E then E end",
+                 "if P then N elif P then T end",
+                 "{a: E, end: P O P, b: if P then N end}",
+                 "(P.[0]?)",
+                 "(def f: E; f, (P | f))",
+                 "(def f(g): [g, (P | g)]; f(E))",
+                 "(def f($a; $b): [$a, $b, a]; f(E; P, N))",
+                 "(def f(g): P as $v | g | [., $v]; f(f(E)))",
+                 "(def f(g): g | g; f(. as $v | (N, T) | [., $v]))",
+                 "(P as $v | def f: $v; N as $v | def f(g): def h: g; [f, h]; f($v))",
+                 "(def length: N; def f: P; length, (f |= T), del(f))",
+                 "(def f($n): reduce (N, $n) as $x ([]; . + [$x]); f(f(P)))",
+                 "(test(T)? // N)",
                  "select(E)",
                  "((E) as $v | [$v, E])",
                  "(P as $v | P as $w | {$v, w: $w})",

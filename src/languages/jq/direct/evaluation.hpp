@@ -47,6 +47,7 @@ class Evaluation {
     return (left_ >= 0 || extend_budget()) && running();
   }
   bool spend_bytes(size_t bytes) { return spend(1 + bytes / kBytesPerStep); }
+  size_t steps_left() const { return static_cast<size_t>(std::max<int64_t>(left_, 0)); }
   // Pays for a copy of `value`.
   const Value& paid(const Value& value);
   // For changes in place; they pay if the container is shared.
@@ -83,7 +84,8 @@ class Evaluation {
   Value* place(Value& root, const List& path);
 
   const Ask ask;
-  std::optional<Value> now;  // stands still during a run
+  std::optional<Value> now;                                   // stands still during a run
+  std::pair<Value, std::optional<Pattern>> computed_pattern;  // the latest, and its source
 
  private:
   enum class State : uint8_t { running, failed, gave_up };

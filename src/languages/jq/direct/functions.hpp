@@ -28,10 +28,12 @@ Value sort_by(Evaluation& run, const Value& input, const Value& keys);
 std::span<const NamedFunction> text_functions();
 Value split_text(Evaluation& run, const Value& input, const Value& separator);
 
-// The argument is the number of a pattern in the tree.
-Value test_pattern(Evaluation& run, const Value& input, const Value& pattern);
-// The argument lists that number, the replacement in Java's syntax, and whether to stop at the first.
-Value replace_pattern(Evaluation& run, const Value& input, const Value& settings);
+// dates.cpp
+std::span<const NamedFunction> date_functions();
+
+// searches.cpp. The argument is the number of a pattern in the tree, or a list of its text and flags.
+// All but `test` return a list, from which builtins.cpp makes the outputs.
+std::span<const NamedFunction> search_functions();
 
 // paths.cpp
 Value get_path(Evaluation& run, const Value& input, const Value& path);

@@ -3,17 +3,20 @@
 #include <set>
 
 #include "base/utf8.hpp"
+#include "languages/jq/direct/definitions.hpp"
 #include "languages/jq/direct/evaluation.hpp"
 #include "languages/jq/direct/functions.hpp"
 #include "languages/jq/direct/tokens.hpp"
+#include "languages/jq/old_syntax.hpp"
 
 namespace drom::jq::direct {
 namespace {
 
-// Far below the limits of libjq's bytecode.
+// Below the limits of libjq's bytecode.
 constexpr size_t kProgramBytesMax = 16 * 1024;
-constexpr size_t kNodesMax = 1500;
+constexpr size_t kNodesMax = 3000;
 constexpr size_t kNestingMax = 100;
+constexpr const char* kTooLarge = "the program is too large for it";
 
 // libjq computes such a node while it compiles, and then refuses 1/0 and {(1): 2}.
 bool may_be_folded(const Node& node) {
@@ -37,9 +40,15 @@ class Parser {
  public:
   Parser(std::string_view text, Tree& tree) : in_(text), tree_(tree) {}
 
-  bool parse() {
-    tree_.root = pipeline();
-    return in_.kind() == Kind::end && tree_.nodes.size() <= kNodesMax;
+  // Returns why it has declined, if it has.
+  std::string parse() {
+    tree_.root = nested(&Parser::pipeline);
+    if (tree_.nodes.size() - tree_.copies > kNodesMax) return kTooLarge;
+    if (in_.kind() == Kind::end || !why_.empty()) return why_;
+    constexpr size_t kShownBytes = 30;
+    const std::string_view rest = in_.from_here();
+    return "it does not read what stands at '" +
+           std::string(utf8_prefix(rest.substr(0, rest.find('\n')), kShownBytes)) + "'";
   }
 
  private:
@@ -50,14 +59,16 @@ class Parser {
     const Node* source;
   };
 
-  const Node* decline() {
+  const Node* decline(std::string why = {}) {
+    if (in_.kind() != Kind::declined) why_ = std::move(why);
     in_.decline();
     return tree_.identity;
   }
 
   // Every recursion of the grammar passes here.
   const Node* nested(Rule rule) {
-    if (nesting_ == kNestingMax || tree_.nodes.size() > kNodesMax) return decline();
+    if (nesting_ == kNestingMax || tree_.nodes.size() - tree_.copies > kNodesMax)
+      return decline(kTooLarge);
     ++nesting_;
     const Node* const out = (this->*rule)();
     --nesting_;
@@ -71,6 +82,51 @@ class Parser {
   }
 
   const Node* pipeline() {
+    const size_t outer = functions_.size();
+    while (in_.take("def")) definition();
+    const Node* const out = pipe();
+    functions_.resize(outer);
+    return out;
+  }
+
+  void definition() {
+    const size_t own = functions_.size(), outer = scope_.size();
+    const std::string_view name = new_name(Kind::word, own);
+    functions_.push_back({name, {}});
+    std::vector<Binding> bindings;
+    if (in_.take("(")) {
+      do {
+        const bool is_value = in_.kind() == Kind::variable;
+        const std::string_view own_name = new_name(is_value ? Kind::variable : Kind::word, own + 1);
+        const Node* const parameter = tree_.with_slot(Op::parameter, tree_.slots++);
+        functions_[own].parameters.push_back(parameter->slot);
+        functions_.push_back({own_name, {}, parameter});
+        if (!is_value) continue;
+        bindings.push_back({tree_.slots++, parameter});
+        scope_.emplace_back(own_name, bindings.back().slot);
+      } while (in_.take(";"));
+      in_.expect(")");
+    }
+    in_.expect(":");
+    const Node* const body = bound(bindings, 0, pipeline_before(";"));
+    functions_.resize(own + 1);
+    functions_.back().body = body;
+    scope_.resize(outer);
+  }
+
+  // It must differ from the functions since `from`, and from those that libjq calls for its syntax.
+  std::string_view new_name(Kind kind, size_t from) {
+    static constexpr std::string_view kImplied[] = {"format", "recurse", "empty", "error",
+                                                    "true",   "false",   "null"};
+    const std::string_view name = in_.text();
+    if (in_.kind() != kind || is_keyword(name) || name.starts_with('_') ||
+        std::ranges::count(kImplied, name) > 0 ||
+        std::ranges::count(std::span(functions_).subspan(from), name, &Definition::name) > 0)
+      decline("libjq itself can use the name " + std::string(name));
+    return in_.next();
+  }
+
+  const Node* pipe() {
     std::vector<const Node*> parts;
     do {
       last_term_ = nullptr;
@@ -195,19 +251,14 @@ class Parser {
     return out;
   }
 
-  const Node* negated() {
-    const Node* const operand = nested(&Parser::term);
-    return tree_.call(negate, operand, tree_.identity);
-  }
-
   const Node* factor() {
-    if (in_.take("-")) return negated();
+    if (in_.take("-")) return tree_.call(negate, nested(&Parser::term), tree_.identity);
     if (in_.take("try")) {
       const Node* const body = term();
       const Node* const handler = in_.take("catch") ? term() : tree_.add(Op::empty);
       // A handler that reads its input needs libjq's message.
       const bool constant = handler->op == Op::literal || handler->op == Op::empty;
-      return constant ? tree_.add(Op::attempt, {body, handler}) : decline();
+      return tree_.add(Op::attempt, {body, constant ? handler : builtin("error", {})});
     }
     const Node* out = nullptr;
     if (in_.take("if"))
@@ -311,15 +362,28 @@ class Parser {
           while (in_.take(";"));
           in_.expect(")");
         }
-        return builtin(name, arguments);
+        return called(name, arguments);
       }
       default: return decline();
     }
   }
 
+  const Node* called(std::string_view name, const std::vector<const Node*>& arguments) {
+    for (size_t i = functions_.size(); i-- > 0;) {
+      const Definition& one = functions_[i];
+      if (one.name != name || one.parameters.size() != arguments.size()) continue;
+      if (!one.body) return decline(std::string(name) + " calls itself");
+      const Node* const out = expand_call(tree_, one, arguments);
+      return out ? out : decline(kTooLarge);
+    }
+    return builtin(name, arguments);
+  }
+
   const Node* builtin(std::string_view name, const std::vector<const Node*>& arguments) {
-    const Node* const out = make_builtin(tree_, name, arguments);
-    return out ? out : decline();
+    if (const Node* const out = make_builtin(tree_, name, arguments)) return out;
+    const bool searches = std::ranges::count(search_functions(), name, &NamedFunction::name) > 0;
+    return decline("it lacks " + std::string(name) + "/" + std::to_string(arguments.size()) +
+                   (searches ? " for this pattern or these flags" : ""));
   }
 
   const Node* variable(std::string_view name) {
@@ -386,30 +450,31 @@ class Parser {
     }
     if (!shorthand) in_.expect(":");
     parts.push_back(key);
-    parts.push_back(shorthand ? shorthand : member_value());
-  }
-
-  const Node* member_value() {
-    const Node* const left = in_.take("-") ? negated() : nested(&Parser::term);
-    return in_.take("|") ? tree_.add(Op::pipe, {left, nested(&Parser::member_value)}) : left;
+    parts.push_back(shorthand ? shorthand : term());  // in parentheses
   }
 
   Tokens in_;
   Tree& tree_;
   std::vector<std::pair<std::string_view, size_t>> scope_;  // variables and their slots
   const Node* last_term_ = nullptr;                         // only a term can precede `as`
+  std::vector<Definition> functions_;
   size_t nesting_ = 0;
+  std::string why_;
 };
 
 }  // namespace
 
-std::optional<Program> Program::compile(std::string_view text) {
-  if (text.size() > kProgramBytesMax || text.find('\0') != std::string_view::npos ||
-      find_invalid_utf8(text) != std::string_view::npos)
-    return std::nullopt;
+std::optional<Program> Program::compile(std::string_view text, std::string* why) {
   auto tree = std::make_shared<Tree>();
-  if (!Parser(text, *tree).parse()) return std::nullopt;
-  return Program(std::move(tree));
+  std::string lack = kTooLarge;
+  if (text.find('\0') != std::string_view::npos ||
+      find_invalid_utf8(text) != std::string_view::npos)
+    lack = "the program has bytes that are no text";
+  else if (text.size() <= kProgramBytesMax)
+    lack = Parser(in_old_syntax(text), *tree).parse();
+  if (lack.empty()) return Program(std::move(tree));
+  if (why) *why = std::move(lack);
+  return std::nullopt;
 }
 
 }  // namespace drom::jq::direct

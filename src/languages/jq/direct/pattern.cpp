@@ -1,112 +1,166 @@
 #include "languages/jq/direct/pattern.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 #include "base/to_number.hpp"
-#include "expr/scan.hpp"
+#include "expr/regex_search.hpp"
+#include "languages/jq/direct/tokens.hpp"
 
 namespace drom::jq::direct {
 namespace {
 
+constexpr size_t kPatternBytesMax = 1000;
+constexpr size_t kGroupDepthMax = 20;
+
 bool is_among(char c, std::string_view set) { return set.find(c) != std::string_view::npos; }
 bool is_ascii(char c) { return static_cast<unsigned char>(c) < 0x80; }
-bool is_alphanumeric(char c) { return is_digit(c) || ((c | ' ') >= 'a' && (c | ' ') <= 'z'); }
 
-char take_char(std::string_view& rest) {
-  if (rest.empty()) return '\0';
-  const char out = rest[0];
-  rest.remove_prefix(1);
-  return out;
-}
+// A rule that returns a flag tells whether what it has read can match without a character.
+class PatternReader {
+ public:
+  PatternReader(std::string_view text, Pattern& out) : rest_(text), out_(out) {}
+
+  bool read() {
+    out_.ignores_case |= take("(?i)");
+    alternatives(0);
+    return shared_ && rest_.empty();
+  }
+
+ private:
+  bool take(std::string_view start) {
+    if (!rest_.starts_with(start)) return false;
+    rest_.remove_prefix(start.size());
+    return true;
+  }
+
+  char take_char() {
+    const char out = rest_.empty() ? '\0' : rest_[0];
+    need(out != '\0' && take(rest_.substr(0, 1)));
+    return out;
+  }
+
+  void need(bool condition) { shared_ = shared_ && condition; }
+
+  bool alternatives(size_t depth) {
+    need(depth < kGroupDepthMax);
+    bool any = false;
+    do {
+      bool all = true;
+      while (shared_ && !rest_.empty() && !is_among(rest_[0], "|)")) all &= repetition(depth);
+      any |= all;
+    } while (take("|"));
+    return any;
+  }
+
+  bool repetition(size_t depth) {
+    const bool empty = atom(depth);
+    if (rest_.empty() || !is_among(rest_[0], "*+?{")) return empty;
+    need(!empty);
+    const char sign = take_char();
+    if (sign == '{') return counts();
+    take("?");
+    return sign != '+';
+  }
+
+  // {2}, {2,} or {2,4}
+  bool counts() {
+    const std::string_view both = rest_.substr(0, rest_.find('}'));
+    const size_t comma = both.find(',');  // npos + 1 is 0
+    uint8_t least = 0, most = UINT8_MAX;
+    need(to_number(both.substr(0, comma), least) &&
+         (both.ends_with(',') || to_number(both.substr(comma + 1), most)) && most > 0 &&
+         take(both) && take("}"));
+    return least == 0;
+  }
+
+  bool atom(size_t depth) {
+    if (take("$") || take("\\z")) return true;
+    if (take("^") || take("\\A")) return out_.looks_back = true;
+    if (take("\\b")) return out_.looks_back = out_.has_classes = true;
+    const char c = take_char();
+    if (c == '(') return group(depth);
+    if (c == '[') members();
+    if (c == '\\') escape();
+    need(!is_among(c, "*+?{}]"));
+    return false;
+  }
+
+  bool group(size_t depth) {
+    if (take("?<")) {
+      const std::string_view name = rest_.substr(0, name_size(rest_));
+      need(!name.empty() && take(name) && take(">"));
+      out_.names.emplace_back(name);
+    } else if (!take("?:")) {
+      out_.names.emplace_back();
+    }
+    const bool empty = alternatives(depth + 1);
+    need(take(")"));
+    return empty;
+  }
+
+  void escape() {
+    const char c = take_char();
+    out_.has_classes |= is_among(c, "dwsDWS");
+    need(is_among(c, "dwsDWSnrt\\.^$|?*+()[]{}/-\":@#&,;=!%~_ "));
+  }
+
+  bool named_class() {
+    for (const std::string_view name : {"[:alpha:]", "[:digit:]", "[:alnum:]", "[:space:]"})
+      if (take(name)) return out_.has_classes = true;
+    return false;
+  }
+
+  void members() {
+    take("^");
+    bool first = true;
+    do {
+      if (take("\\")) {
+        escape();
+      } else if (!named_class()) {
+        const char c = take_char();
+        need(!is_among(c, "[]") && !(c == '&' && rest_.starts_with('&')));
+        if (c == '-')
+          need(rest_.starts_with(']') || (first && !rest_.starts_with('-')));
+        else if (!rest_.starts_with("-]") && take("-"))
+          need(!is_among(take_char(), "[\\-&"));
+      }
+      first = false;
+    } while (shared_ && !take("]"));
+  }
+
+  std::string_view rest_;
+  Pattern& out_;
+  bool shared_ = true;
+};
 
 }  // namespace
 
-bool Pattern::read_escape(std::string_view& rest) {
-  const char c = take_char(rest);
-  needs_ascii_ |= is_among(c, "dwsDWS");
-  return is_among(c, "dwsDWSnrt\\.^$|?*+()[]{}/-\"");
-}
-
-bool Pattern::read_class(std::string_view& rest) {
-  if (rest.starts_with('^')) take_char(rest);
-  if (rest.starts_with(':') || rest.starts_with('.') || rest.starts_with('=')) return false;
-  do {
-    const char c = take_char(rest);
-    if (is_alphanumeric(c) && rest.size() > 1 && rest[0] == '-' && is_alphanumeric(rest[1]))
-      rest.remove_prefix(2);
-    else if (c == '\\'  ? !read_escape(rest)
-             : c == '-' ? !rest.starts_with(']')
-                        : !is_alphanumeric(c) && !is_among(c, " _.,:;@/+#%=!?*()$'\""))
-      return false;
-  } while (!rest.starts_with(']'));
-  return take_char(rest) == ']';
-}
-
-// {2} or {2,4}
-bool Pattern::read_count(std::string_view& rest) {
-  const size_t end = rest.find('}');
-  if (end == std::string_view::npos) return false;
-  const std::string_view counts = rest.substr(0, end);
-  const size_t comma = counts.find(',');  // npos + 1 is 0
-  uint8_t least = 0, most = 0;
-  if (!to_number(counts.substr(0, comma), least) || !to_number(counts.substr(comma + 1), most) ||
-      most < least || most == 0)
-    return false;
-  work_ = (work_ + most) * (most - least + 1);
-  rest.remove_prefix(end + 1);
-  return true;
-}
-
-bool Pattern::read(std::string_view rest, Use use) {
-  const auto branches = static_cast<double>(std::ranges::count(rest, '|') + 1);
-  work_ = static_cast<double>(rest.size()) * branches;
-  degree_ = rest.starts_with('^') && branches == 1 ? 0 : 1;
-  bool repeatable = false;
-  while (!rest.empty()) {
-    const char c = take_char(rest);
-    if (is_among(c, "*+?{") && !repeatable) return false;
-    repeatable = !is_among(c, "*+?{()|^$");
-    needs_one_line_ |= is_among(c, ".^$");
-    degree_ += c == '*' || c == '+';
-    work_ *= c == '?' ? 2 : c == '(' ? branches : 1;
-    // The gsub of libjq 1.6 finds a new start after each match.
-    if (c == ']' || c == '}' || c == '\0' || (c == '^' && use == Use::all) ||
-        (c == '\\' && !read_escape(rest)) || (c == '[' && !read_class(rest)) ||
-        (c == '{' && !read_count(rest)))
-      return false;
-  }
-  return true;
-}
-
-std::optional<Pattern> Pattern::compile(std::string_view text, bool ignores_case, Use use) {
+std::optional<Pattern> Pattern::compile(std::string_view text, std::string_view flags) {
   Pattern out;
-  out.needs_ascii_ = ignores_case;
-  if (!out.read(text, use) || (ignores_case && !std::ranges::all_of(text, is_ascii)))
+  out.global = is_among('g', flags);
+  out.ignores_case = is_among('i', flags);
+  if (flags.find_first_not_of("gi") != std::string_view::npos || text.size() > kPatternBytesMax ||
+      !PatternReader(text, out).read() ||
+      (out.ignores_case && !std::ranges::all_of(text, is_ascii)))
     return std::nullopt;
-  Result<expr::Regex> regex =
-      expr::Regex::compile((ignores_case ? "(?i)" : "") + std::string(text));
-  if (!regex) return std::nullopt;
-  // The versions differ in how they replace an empty match.
-  const Result<bool> empty = regex->found_in("");
-  if (use != Use::test && (!empty || *empty)) return std::nullopt;
-  out.regex_ = std::move(*regex);
-  return out;
+  const std::string whole = "(*LF)" + std::string(text);
+  const uint32_t options =
+      PCRE2_UTF | PCRE2_UCP | PCRE2_AUTO_CALLOUT | (out.ignores_case ? PCRE2_CASELESS : 0);
+  int error = 0;
+  size_t place = 0;
+  out.code.reset(
+      pcre2_compile(expr::pcre_units(whole), whole.size(), options, &error, &place, nullptr),
+      [](pcre2_code* one) { pcre2_code_free(one); });
+  return out.code ? std::optional(std::move(out)) : std::nullopt;
 }
 
-std::optional<size_t> Pattern::steps_for(std::string_view text) const {
-  for (const char c : text) {
-    const bool control = is_ascii(c) && c < ' ' && c != '\t';
-    if (is_ascii(c) ? control && (needs_one_line_ || !is_among(c, "\n\r")) : needs_ascii_)
-      return std::nullopt;
-  }
-  if (needs_one_line_)
-    for (const std::string_view line_end : {"\u0085", "\u2028", "\u2029"})
-      if (text.find(line_end) != std::string_view::npos) return std::nullopt;
-  constexpr double kStepsToStart = 20, kWorkPerStep = 4, kStepsMax = 1e9;
-  const auto size = static_cast<double>(text.size() + 1);
-  const double work = work_ * std::pow(size, degree_) + size;
-  return static_cast<size_t>(std::min(kStepsToStart + work / kWorkPerStep, kStepsMax));
+bool Pattern::can_search(std::string_view text) const {
+  return std::ranges::all_of(text, [&](char c) {
+    if (is_ascii(c)) return c >= ' ' || is_among(c, "\t\n\r");
+    // The first bytes of Latin and Cyrillic letters, and the bytes that continue a character.
+    const bool settled = is_utf8_tail(c) || is_among(c, "\xC3\xC4\xC5\xD0\xD1");
+    return !ignores_case && (!has_classes || settled);
+  });
 }
 
 }  // namespace drom::jq::direct

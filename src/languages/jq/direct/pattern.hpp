@@ -1,36 +1,29 @@
-// The regular expressions that mean the same to the engine and to the Oniguruma of libjq, and whose
-// work has a simple bound: classes, anchors, alternatives, and repetition of single characters.
-// Immutable; any thread.
+// The regular expressions that mean the same to PCRE2 and to the Oniguruma of libjq: classes, anchors,
+// alternatives, groups, and repetition of what cannot be empty. Immutable; any thread.
 #pragma once
 
+#include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
-#include "expr/regex.hpp"
+struct pcre2_real_code_8;
 
 namespace drom::jq::direct {
 
-class Pattern {
- public:
-  enum class Use : uint8_t { test, first, all };
+struct Pattern {
+  // Nullopt for any other pattern, and for flags other than g and i.
+  static std::optional<Pattern> compile(std::string_view text, std::string_view flags);
 
-  // Nullopt for any other pattern.
-  static std::optional<Pattern> compile(std::string_view text, bool ignores_case, Use use);
+  // False if the libraries could disagree on this text.
+  bool can_search(std::string_view text) const;
 
-  // The most steps of a search; nullopt if the libraries could disagree on this text.
-  std::optional<size_t> steps_for(std::string_view text) const;
-  const expr::Regex& regex() const { return *regex_; }
-
- private:
-  bool read(std::string_view rest, Use use);
-  bool read_escape(std::string_view& rest);
-  bool read_class(std::string_view& rest);
-  bool read_count(std::string_view& rest);
-
-  std::optional<expr::Regex> regex_;
-  double work_ = 0;  // of a search is work_ * size^degree_ at most
-  int degree_ = 0;
-  bool needs_ascii_ = false;
-  bool needs_one_line_ = false;
+  std::shared_ptr<pcre2_real_code_8> code;
+  std::vector<std::string> names;  // of the groups; empty for one without a name
+  bool global = false;
+  bool ignores_case = false;
+  bool has_classes = false;  // such as \w, whose members depend on the version of Unicode
+  bool looks_back = false;   // with ^ or \b
 };
 
 }  // namespace drom::jq::direct

@@ -37,8 +37,9 @@ struct Tree;
 
 class Program {
  public:
-  // Nullopt unless every version of libjq accepts the text, and it uses only what is built in here.
-  static std::optional<Program> compile(std::string_view text);
+  // Nullopt unless every version of libjq accepts the text in its old syntax, and it uses only what
+  // is built in here. `why` then says what is lacking.
+  static std::optional<Program> compile(std::string_view text, std::string* why = nullptr);
 
   // Nullopt, without any effect, if libjq must decide. The budget grows with the size of the input,
   // up to `steps_max`.

@@ -24,30 +24,39 @@ Value parcel() {
 }
 
 TEST(JqDirect, RunsEverydayPrograms) {
-  for (const auto& [text, outputs] : std::initializer_list<std::pair<const char*, const char*>>{
-           {"{id, kg: (.lines | map(.n * .kg) | add)}", R"([{"id":9007199254740993,"kg":6}])"},
-           {R"~("\(.id) to \(.to[:3] | ascii_upcase)")~", R"(["9007199254740993 to ZOë"])"},
-           {".lines[] | select(.n > 1 and .sku != null) | .kg", "[1.5,0.25]"},
-           {".lines | map(.n / 2 | . / 2)", "[[0.5,0.25,1]]"},
-           {".lines | group_by(.sku) | map({(.[0].sku): length}) | add", R"([{"x":2,"y":1}])"},
-           {"reduce .lines[] as {$sku, $n} ({}; .[$sku] += $n)", R"([{"x":6,"y":1}])"},
-           {"del(.lines, .id) | .tags |= sort | .a.b //= 1",
-            R"([{"to":"Zoë","tags":["a","b"],"a":{"b":1}}])"},
-           {R"(.to | tonumber? // "none")", R"(["none"])"},
-           {R"(if .nope then 1 elif .tags | index("a") then .tags | join("+") else 3 end)",
-            R"(["b+a"])"},
-           {R"(header("a"), property("b"), property("b"; 1))", R"(["7",null,"1"])"},
-           {R"~(.to | test("^Z.+$"), gsub("[a-z]"; "$"), (.[:1] | test("z"; "i")))~",
-            R"([true,"Z$ë",true])"},
-           {".to[]?", "[]"}})
+  for (
+      const auto& [text, outputs] : std::initializer_list<std::pair<const char*, const char*>>{
+          {"{id, kg: (.lines | map(.n * .kg) | add)}", R"([{"id":9007199254740993,"kg":6}])"},
+          {R"~("\(.id) to \(.to[:3] | ascii_upcase)")~", R"(["9007199254740993 to ZOë"])"},
+          {".lines[] | select(.n > 1 and .sku != null) | .kg", "[1.5,0.25]"},
+          {".lines | map(.n / 2 | . / 2)", "[[0.5,0.25,1]]"},
+          {".lines | group_by(.sku) | map({(.[0].sku): length}) | add", R"([{"x":2,"y":1}])"},
+          {"reduce .lines[] as {$sku, $n} ({}; .[$sku] += $n)", R"([{"x":6,"y":1}])"},
+          {"del(.lines, .id) | .tags |= sort | .a.b //= 1",
+           R"([{"to":"Zoë","tags":["a","b"],"a":{"b":1}}])"},
+          {R"(.to | tonumber? // "none")", R"(["none"])"},
+          {R"(if .nope then 1 elif .tags | index("a") then .tags | join("+") else 3 end)",
+           R"(["b+a"])"},
+          {R"(header("a"), property("b"), property("b"; 1))", R"(["7",null,"1"])"},
+          {R"~(.to | test("^Z.+$"), gsub("[a-z]"; "$"), (.[:1] | test("z"; "i")))~",
+           R"([true,"Z$ë",true])"},
+          {"def total(f): map(f) | add; def twice($n): 2 * $n; .lines | twice(total(.n))", "[14]"},
+          {"def wrap(f): .[0] as $v | f | [., $v]; .tags | wrap(reverse | wrap(1))",
+           R"([[[1,"a"],"b"]])"},
+          {R"~("AB-12 x" | capture("(?<a>\\w+)-(?<n>\\d+)(?<b>y)?"), [scan("\\d")], [splits("[- ]")])~",
+           R"([{"a":"AB","n":"12","b":null},["1","2"],["AB","12","x"]])"},
+          {R"~(" \(.to)  x " | gsub("^\\s+|\\s+$"; "") | gsub("(?<w>\\w+)"; "<\(.w)>"))~",
+           R"(["<Zoë>  <x>"])"},
+          {R"~("2024-02-29T13:05:09Z" | fromdate | ., strftime("%d.%m.%Y %H:%M"))~",
+           R"([1709211909,"29.02.2024 13:05"])"},
+          {R"(.to | try fromdate catch null)", "[null]"},
+          {"{a: 1 + 2, b: .tags.[0] | if . == 1 then 2 end}", R"([{"a":3,"b":"b"}])"},
+          {".to[]?", "[]"}})
     EXPECT_EQ(verdict(text, parcel()), outputs) << text;
 }
 
 TEST(JqDirect, DeclinesWhatSomeLibjqRefusesOrReadsDifferently) {
   for (const char* const text : {"",
-                                 "if . then 1 end",
-                                 ".a.[0]",
-                                 "{a: 1 + 2}",
                                  ".e1",
                                  ".a?//1",
                                  "1 / 0",
@@ -60,30 +69,60 @@ TEST(JqDirect, DeclinesWhatSomeLibjqRefusesOrReadsDifferently) {
                                  "8 / -2 / 2",
                                  "1 < 2 < 3",
                                  "9007199254740993",
-                                 "def f: 1; f",
+                                 "def f: f; 1",
+                                 "(def f: 1; 2), f",
+                                 "def format(f): 1; \"\\(2)\"",
                                  "length(1)",
-                                 "try 1 catch .",
                                  "\"\\ud83d\"",
                                  "\"a",
                                  "1 # a \\\n + 1",
                                  "@nope \"a\"",
                                  "env",
-                                 R"~(test("(a+)+"))~",
-                                 R"~(gsub("a*"; ""))~",
-                                 R"~(gsub("^a"; ""))~",
-                                 R"~(test("[[:alpha:]]"))~",
-                                 "test(.)",
+                                 R"~(test("(a*)+"))~",
+                                 R"~(test("[[:punct:]]"))~",
+                                 R"~(test("a"; "x"))~",
                                  "(.a)?.b"})
     EXPECT_EQ(verdict(text, parcel()), "declined") << text;
   EXPECT_EQ(verdict(std::string(5000, '[') + std::string(5000, ']'), 1), "declined");
 }
 
+TEST(JqDirect, SaysWhatItLacks) {
+  std::string doubling = "def f: [.];";
+  for (int i = 0; i < 40; ++i) doubling += "def f(g): g | g; def h: f; def f: f(h);";
+  for (const auto& [text, reason] : std::initializer_list<std::pair<std::string, const char*>>{
+           {".a | transpose", "it lacks transpose/0"},
+           {R"~(test("(?=a)"))~", "it lacks test/1 for this pattern or these flags"},
+           {"def f: .[] | f; f", "f calls itself"},
+           {"1 + 2 as $x | 3", "it does not read what stands at 'as $x | 3'"},
+           {doubling + "f", "the program is too large for it"}}) {
+    std::string why;
+    EXPECT_FALSE(Program::compile(text, &why)) << text;
+    EXPECT_EQ(why, reason);
+  }
+}
+
 TEST(JqDirect, LeavesErrorsAndDoubtsToLibjq) {
-  for (const char* const text :
-       {".to.x", "1, error", R"~(.to | test("\\w"))~", ".tags[] |= try 2", "[limit(0; 1, 2)]",
-        "try .nope catch 1 | ascii_downcase", ".id + 1", "(.id + 1)?", ".id | type",
-        "1.50 | tostring", "0 * -1 | tostring", ".tags[] |= empty", "first(.to | length?)",
-        "((1, 2)? | .a)?", "reduce 1 as $x (0; empty)", "94906267 * 94906267"})
+  for (const char* const text : {".to.x",
+                                 "1, error",
+                                 R"~("😀" | test("\\w"))~",
+                                 R"~(.to | gsub("a*"; ""))~",
+                                 R"~("aa" | gsub("^a"; ""))~",
+                                 "try .to.x catch .",
+                                 R"~(0 | strftime("%Z"))~",
+                                 R"~("2023-02-30T00:00:00Z" | fromdate)~",
+                                 ".tags[] |= try 2",
+                                 "[limit(0; 1, 2)]",
+                                 "try .nope catch 1 | ascii_downcase",
+                                 ".id + 1",
+                                 "(.id + 1)?",
+                                 ".id | type",
+                                 "1.50 | tostring",
+                                 "0 * -1 | tostring",
+                                 ".tags[] |= empty",
+                                 "first(.to | length?)",
+                                 "((1, 2)? | .a)?",
+                                 "reduce 1 as $x (0; empty)",
+                                 "94906267 * 94906267"})
     EXPECT_EQ(verdict(text, parcel()), "gave up") << text;
 }
 
@@ -99,7 +138,7 @@ TEST(JqDirect, SeesRowsAsLibjqDoes) {
 
 TEST(JqDirect, GivesUpBeforeTimeMemoryOrStackRunOut) {
   for (const char* const text :
-       {"range(.) | empty", "[range(.)]", R"~([range(99) | "a"] | add | test("a*a*a*a*b"))~",
+       {"range(.) | empty", "[range(.)]", R"~([range(99) | "a"] | add + "!" | test("^(a+)+$"))~",
         "reduce range(.) as $i (0; [.]) | 1", "reduce range(.) as $i (0; {a: .}) | 1",
         "reduce range(.) as $i ({}; .a = .) | 1", "reduce range(99) as $i (\"x\"; . + .) | 1",
         "reduce range(60) as $i (0; [., .])", "reduce range(40) as $i (0; [., .]) | . == ., tojson",

@@ -187,6 +187,13 @@ Value base64_text(Evaluation& run, const Value& input, const Value&) {
   return encode_base64(slow_text(run, as_text(run, input, input)));
 }
 
+// The versions of libjq differ in what they forgive.
+Value from_base64(Evaluation& run, const Value& input, const Value&) {
+  const std::string_view text = slow_text(run, input);
+  const Value out = decode_base64(text).value_or("");
+  return encode_base64(run.text(out)) == text ? out : run.give_up();
+}
+
 Value uri_text(Evaluation& run, const Value& input, const Value&) {
   constexpr std::string_view kUnreserved = "-_.~", kDisputed = "!*'()", kHex = "0123456789ABCDEF";
   const Value text = as_text(run, input, input);
@@ -200,14 +207,6 @@ Value uri_text(Evaluation& run, const Value& input, const Value&) {
       out.append({'%', kHex[code >> 4], kHex[code & 15]});
   }
   return out;
-}
-
-Value date_text(Evaluation& run, const Value& input, const Value&) {
-  constexpr double kYear2200 = 7'258'118'400;
-  const double number = plain_number(run.paid(input)).value_or(-1);
-  if (number < 0 || number >= kYear2200 || !run.spend(8)) return run.give_up();
-  const WallTime time(std::chrono::seconds(static_cast<int64_t>(number)));
-  return to_iso8601(time).substr(0, std::size("2000-01-01T00:00:00") - 1) + "Z";
 }
 
 Value asked(Evaluation& run, std::string_view subject, std::string_view name) {
@@ -238,26 +237,7 @@ Value seconds_now(Evaluation& run, const Value&, const Value&) {
   return *run.now;
 }
 
-bool can_search(Evaluation& run, const Pattern& pattern, const Value& input) {
-  const std::optional<size_t> steps = pattern.steps_for(slow_text(run, input));
-  return steps && run.spend(*steps);
-}
-
 }  // namespace
-
-Value test_pattern(Evaluation& run, const Value& input, const Value& pattern) {
-  if (!can_search(run, run.pattern(pattern), input)) return run.give_up();
-  const Result<bool> found = run.pattern(pattern).regex().found_in(input.raw());
-  return found ? Value(*found) : run.give_up();
-}
-
-Value replace_pattern(Evaluation& run, const Value& input, const Value& settings) {
-  const List& parts = *settings.as_list();
-  const Pattern& pattern = run.pattern(parts[0]);
-  if (!can_search(run, pattern, input)) return run.give_up();
-  Result<std::string> out = pattern.regex().replace(input.raw(), parts[1].raw(), is_true(parts[2]));
-  return out && run.spend(out->size()) ? Value(std::move(*out)) : run.give_up();
-}
 
 Value split_text(Evaluation& run, const Value& input, const Value& separator) {
   if (!input.is_text() || !separator.is_text()) return run.mismatch(input, separator);
@@ -290,13 +270,12 @@ std::span<const NamedFunction> text_functions() {
                                                  {"utf8bytelength", 0, byte_length},
                                                  {"split", 1, split_text},
                                                  {"join", 1, joined},
-                                                 {"todate", 0, date_text},
-                                                 {"todateiso8601", 0, date_text},
                                                  {"@text", 0, as_text},
                                                  {"@json", 0, json_text},
                                                  {"@csv", 0, csv_row},
                                                  {"@tsv", 0, tsv_row},
                                                  {"@base64", 0, base64_text},
+                                                 {"@base64d", 0, from_base64},
                                                  {"@uri", 0, uri_text},
                                                  {"header", 1, header_text},
                                                  {"property", 1, property_text},

@@ -11,16 +11,6 @@ namespace {
 
 constexpr std::string_view kDigits = "0123456789";
 
-size_t name_size(std::string_view text) {
-  if (text.empty() || is_digit(text[0])) return 0;
-  return std::ranges::find_if_not(text,
-                                  [](char c) {
-                                    return c == '_' || is_digit(c) ||
-                                           ((c | ' ') >= 'a' && (c | ' ') <= 'z');
-                                  }) -
-         text.begin();
-}
-
 // libjq 1.6 takes `.e1` and `.e-1` for numbers.
 bool looks_like_exponent(std::string_view text) {
   if (!text.starts_with('e') && !text.starts_with('E')) return false;
@@ -30,6 +20,16 @@ bool looks_like_exponent(std::string_view text) {
 }
 
 }  // namespace
+
+size_t name_size(std::string_view text) {
+  if (text.empty() || is_digit(text[0])) return 0;
+  return std::ranges::find_if_not(text,
+                                  [](char c) {
+                                    return c == '_' || is_digit(c) ||
+                                           ((c | ' ') >= 'a' && (c | ' ') <= 'z');
+                                  }) -
+         text.begin();
+}
 
 bool is_keyword(std::string_view word) {
   static constexpr std::string_view kKeywords[] = {

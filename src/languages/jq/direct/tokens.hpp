@@ -11,7 +11,7 @@ class Tokens {
   // `declined`: a mistake, or something that the versions of libjq read differently. It stays.
   enum class Kind : uint8_t { end, declined, symbol, word, field, variable, format, number };
 
-  explicit Tokens(std::string_view text) : rest_(text) { next(); }
+  explicit Tokens(std::string_view text) : rest_(text), text_(text.substr(0, 0)) { next(); }
 
   Kind kind() const { return kind_; }
   // A field has no dot, and a variable no dollar.
@@ -19,6 +19,7 @@ class Tokens {
   bool is(std::string_view wanted) const {
     return (kind_ == Kind::symbol || kind_ == Kind::word) && text_ == wanted;
   }
+  std::string_view from_here() const { return {text_.data(), rest_.data() + rest_.size()}; }
   // True if a quote follows the token directly.
   bool touches_quote() const { return rest_.starts_with('"'); }
 
@@ -44,6 +45,8 @@ class Tokens {
   Kind kind_ = Kind::end;
 };
 
+// Of the name at the start of `text`.
+size_t name_size(std::string_view text);
 bool is_keyword(std::string_view word);
 
 }  // namespace drom::jq::direct

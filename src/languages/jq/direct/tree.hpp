@@ -19,6 +19,7 @@ enum class Op : uint8_t {
   identity,
   literal,
   variable,
+  parameter,  // only in the body of a Definition
   empty,
   recurse,
   field,        // target; `value` is the name
@@ -52,7 +53,7 @@ struct Node {
   Op op = Op::identity;
   bool optional = false;  // `?` after field, index, slice or iterate
   bool distinct = false;  // the keys of an object are different literals
-  size_t slot = 0;        // of the variable
+  size_t slot = 0;        // of the variable or parameter
   Function function = nullptr;
   Value value{};
   std::vector<const Node*> parts{};
@@ -81,6 +82,7 @@ struct Tree {
   const Node* identity = add(Op::identity);
   const Node* root = nullptr;
   size_t slots = 0;
+  size_t copies = 0;  // nodes that calls have added
   std::vector<Pattern> patterns;
   std::vector<double> spelled;  // see Evaluation::note_spelling()
 };

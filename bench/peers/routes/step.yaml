@@ -1,0 +1,6 @@
+- route:
+    from:
+      uri: direct:work
+      steps:
+        - setBody: { simple: @body@ }
+        @step@
