@@ -46,10 +46,12 @@ class CommandLine(unittest.TestCase):
       - log: "${jq(tostream)}"
       - setBody: {lua: "return xpcall(tostring, tostring, 1)"}
 """)
-            plain, verbose = (subprocess.check_output([PROGRAM, "validate", "a.yaml", *flags], cwd=folder, text=True) for flags in ([], ["--verbose"]))
+            plain, verbose = (subprocess.check_output([PROGRAM, "validate", "a.yaml", *flags], cwd=folder, text=True)
+                              for flags in ([], ["--verbose"]))
             *slow, last = verbose.splitlines()
             self.assertEqual((plain, last), ("OK\n", "OK"))
-            self.assertEqual([(line.split(":")[1], line.split()[-1]) for line in slow], [("5", "transpose/0"), ("6", "tostream/0"), ("7", "xpcall")])
+            self.assertEqual([(line.split(":")[1], line.split()[-1]) for line in slow],
+                             [("5", "transpose/0"), ("6", "tostream/0"), ("7", "xpcall")])
 
     def test_a_log_endpoint_that_is_off_prints_nothing(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -261,7 +261,8 @@ class Deliveries:
         self.publish(1)
         self.until(self.taken, [1])
         self.until(lambda: [self.rig.count(table)
-                            for table in ("drom_timer WHERE name = 'deliveries:brief'", "drom_brief_attempts", "drom_brief_links")], [0, 0, 0])
+                            for table in ("drom_timer WHERE name = 'deliveries:brief'", "drom_brief_attempts", "drom_brief_links")],
+                   [0, 0, 0])
 
 
 class Sqlite(Deliveries, unittest.TestCase):

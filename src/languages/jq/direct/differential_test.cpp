@@ -8,13 +8,12 @@
 #include "base/lazy_library.hpp"
 #include "base/value_wire.hpp"
 #include "drom/base/json.hpp"
+#include "languages/jq/direct/differential_forms.hpp"
 #include "languages/jq/direct/program.hpp"
 #include "languages/jq/interpreter.hpp"
 
 namespace drom::jq::direct {
 namespace {
-
-using Choices = std::initializer_list<std::string_view>;
 
 Value reply(std::string_view subject, std::string_view name) {
   if (subject == "now") return int64_t{1'700'000'000'250};
@@ -188,237 +187,12 @@ class Generator {
   }
 
   std::string_view form_for(const Value& in) {
-    if (in.is_number())
-      return pick({". + N",
-                   ". - N",
-                   ". * N",
-                   ". / N",
-                   ". % N",
-                   "N - . * N",
-                   "-.",
-                   "floor",
-                   "ceil",
-                   "round",
-                   "sqrt",
-                   "fabs",
-                   "abs",
-                   "length",
-                   "tostring",
-                   "tonumber",
-                   "todate",
-                   "gmtime",
-                   "(. * 86401.5 | gmtime | mktime, todate)",
-                   "(. * 40000000 | strftime(\"%a %e %b %Y, %j %I:%M %p %z %u\"))",
-                   "(. * 40000000 | todate | fromdate)",
-                   "(tostring | strptime(\"%s\"))",
-                   "[range(. % 5)]",
-                   "[range(1; . % 4 + 0.5)]",
-                   ". < N",
-                   ". >= N",
-                   "-. + N",
-                   "@uri"});
-    if (in.is_text() && one_in(3))
-      return pick({"test(R)", "test(R; \"i\")", "sub(R; T)", "gsub(R; T)",
-                   "gsub(R; \"$1\\\\\"; \"i\")", "sub(R; T; \"g\")", "capture(R)",
-                   "[capture(R; \"g\")]", "(capture(R)? // N)", "match(R)", "[match(R; \"gi\")]",
-                   "[scan(R)]", "[splits(R)]", "split(R; null)", "gsub(R; \"<\\(.a)>\")",
-                   "sub(R; .b)", "gsub(R; E)", "(R as $r | test($r), gsub($r; T))", "test(.)"});
-    if (in.is_text())
-      return pick({". + T",
-                   "length",
-                   "utf8bytelength",
-                   "ascii_downcase",
-                   "ascii_upcase",
-                   "split(T)",
-                   ". / T",
-                   "startswith(T)",
-                   "endswith(T)",
-                   "ltrimstr(T)",
-                   "rtrimstr(T)",
-                   "contains(T)",
-                   "inside(T)",
-                   "index(T)",
-                   "tonumber",
-                   "(tonumber? // N)",
-                   "fromjson",
-                   ".[N:]",
-                   ".[:N]",
-                   ".[1:-1]",
-                   "@base64",
-                   "@uri",
-                   "{(.): N}",
-                   ". < T",
-                   "header(.)",
-                   "in({a: 1})",
-                   "(tonumber | tostring)",
-                   "(fromjson | tojson)",
-                   "@base64d",
-                   "fromdate",
-                   "(fromdate? // N)",
-                   "(.[:10] | strptime(\"%Y-%m-%d\") | ., mktime, strftime(\"%d.%m.%y %A\"))"});
-    if (in.is_list())
-      return pick({"map(I)",
-                   "map(I)",
-                   "map(select(I))",
-                   "[.[] | I]",
-                   "add",
-                   "length",
-                   "sort",
-                   "sort_by(I)",
-                   "group_by(I)",
-                   "unique",
-                   "unique_by(I)",
-                   "min",
-                   "max",
-                   "min_by(I)",
-                   "max_by(I)",
-                   "reverse",
-                   "flatten",
-                   "flatten(1)",
-                   "first",
-                   "last",
-                   "any",
-                   "all",
-                   "any(I)",
-                   "all(I)",
-                   "any(.[]; I)",
-                   "all(.[]?; I)",
-                   "join(T)",
-                   "@csv",
-                   "@tsv",
-                   "(map(tostring) | join(T), add)",
-                   ".[N:N]",
-                   ".[1:]",
-                   ".[:-1]",
-                   ".[N]",
-                   "keys",
-                   "has(N)",
-                   ". + [E]",
-                   ". - [P]",
-                   "contains([P])",
-                   "index(P)",
-                   "map_values(I)",
-                   "del(.[] | select(I))",
-                   "(.[] | select(I)) |= I",
-                   "(. as [$x, $y] | [$y, $x])",
-                   "reduce .[] as $x (null; . + ($x | I))",
-                   "reduce .[] as $x ([]; [$x, .])",
-                   "reduce .[] as $x ({}; .[$x | I | tostring] += [$x])",
-                   "[foreach .[] as $x (0; . + 1; [., ($x | I)])]",
-                   "foreach .[] as $x (N; $x)"});
-    if (in.is_object())
-      return pick({"keys",
-                   "keys_unsorted",
-                   "length",
-                   "has(T)",
-                   "to_entries",
-                   "add",
-                   "{a, b, \"é\"}",
-                   "(to_entries | from_entries)",
-                   "with_entries(select(.value | I))",
-                   "with_entries(.key |= T + .)",
-                   "map_values(I)",
-                   "map_values(select(I))",
-                   "map(I)",
-                   "([{name: T, value: (E)}, {Key: T, Value: N}] | from_entries)",
-                   ". + {a: (E)}",
-                   ". * {a: {b: N}, b: .}",
-                   "contains({a})",
-                   "(. as {a: $x, $b} | [$b, $x])",
-                   "(. as $x | keys[] | $x[.])",
-                   ".[T]",
-                   ".x.y[2] = (E)",
-                   "any",
-                   "flatten",
-                   "reduce to_entries[] as {$key, value: $v} ({}; . + {($key): [$v]})"});
-    return pick({"not", ". // N", "tostring", "length", ".a", ".[0]", ". + N", ".[1:]"});
+    if (in.is_number()) return pick(kNumberForms);
+    if (in.is_text()) return one_in(3) ? pick(kSearchForms) : pick(kTextForms);
+    if (in.is_list()) return pick(kListForms);
+    return in.is_object() ? pick(kObjectForms) : pick(kConstantForms);
   }
 
-  std::string_view any_form() {
-    return pick({"(E), (E)",
-                 "[E]",
-                 "[E, E]",
-                 "{a: (E), b: P}",
-                 "{(T, T): (E), a: -N, if: P | type}",
-                 "{\"k\\(E)\": P}",
-                 "\"<\\(E)|\\(P)>\"",
-                 "@json \"\\(E) \"",
-                 "@base64 \"a\\(P)\"",
-                 "(E) O (E)",
-                 "P O P",
-                 "P O N O P",
-                 "P O T",
-                 "(P, N) O (N, P)",
-                 "(E) // (E)",
-                 "(E) and (E)",
-                 "P or P and P",
-                 "if E then E else E end",
-                 "(E)?",
-                 "try (E)",
-                 "if P == P then E elif P then N else empty end",
-                 "try (E) catch T",
-                 "try (E) catch length",
-                 "if E then E end",
-                 "if P then N elif P then T end",
-                 "{a: E, end: P O P, b: if P then N end}",
-                 "(P.[0]?)",
-                 "(def f: E; f, (P | f))",
-                 "(def f(g): [g, (P | g)]; f(E))",
-                 "(def f($a; $b): [$a, $b, a]; f(E; P, N))",
-                 "(def f(g): P as $v | g | [., $v]; f(f(E)))",
-                 "(def f(g): g | g; f(. as $v | (N, T) | [., $v]))",
-                 "(P as $v | def f: $v; N as $v | def f(g): def h: g; [f, h]; f($v))",
-                 "(def length: N; def f: P; length, (f |= T), del(f))",
-                 "(def f($n): reduce (N, $n) as $x ([]; . + [$x]); f(f(P)))",
-                 "(test(T)? // N)",
-                 "select(E)",
-                 "((E) as $v | [$v, E])",
-                 "(P as $v | P as $w | {$v, w: $w})",
-                 "P = (E)",
-                 "P = N",
-                 "U",
-                 "U",
-                 "P += N",
-                 "P -= N",
-                 "P *= N",
-                 "P /= N",
-                 "P %= N",
-                 "P //= T",
-                 "P += P",
-                 "(P, P) = P",
-                 "del(P)",
-                 "del(P, P)",
-                 "pick(P, P)",
-                 "[path(P)]",
-                 "[paths]",
-                 "[..]",
-                 "getpath(path(P))",
-                 "setpath(path(P); N)",
-                 "first(E)",
-                 "last(E)",
-                 "[limit(2; E)]",
-                 "~(P, N)",
-                 "type",
-                 "tojson",
-                 "tostring",
-                 "not",
-                 "values",
-                 "[.. | scalars]",
-                 "[recurse | numbers, strings, nulls, booleans]",
-                 "(arrays, objects)",
-                 "(.. | numbers) |= . + 1",
-                 "del(.. | nulls)",
-                 "walk(if type == T then N else . end)",
-                 "walk([.])",
-                 "[header(T), property(T; N), variable(T), body, now]",
-                 "P # note\n",
-                 "(P, error(T))?",
-                 "[P, P] < [P, P]",
-                 "([P, P, P] | sort, unique)"});
-  }
-
-  // In a form, E is an expression, I one for an element, P a path, U an update, N a number, T a
-  // text, R a pattern, O an operator, and ~ the function IN.
   std::string expression(const Value& in, int depth) {
     if (depth <= 0 && (in.is_list() || in.is_object() || one_in(2))) return path(in);
     if (depth > 0 && one_in(2)) {
@@ -427,7 +201,7 @@ class Generator {
     }
     const bool general = depth > 0 && one_in(2);
     std::string out;
-    for (const char c : general ? any_form() : form_for(one_in(30) ? document(1) : in)) {
+    for (const char c : general ? pick(kGeneralForms) : form_for(one_in(30) ? document(1) : in)) {
       if (c == 'E') {
         out += expression(in, depth - 1);
       } else if (c == '~') {

@@ -118,7 +118,7 @@ class PatternReader {
         escape();
       } else if (!named_class()) {
         const char c = take_char();
-        need(!is_among(c, "[]") && !(c == '&' && rest_.starts_with('&')));
+        need(!is_among(c, "[]") && (c != '&' || !rest_.starts_with('&')));
         if (c == '-')
           need(rest_.starts_with(']') || (first && !rest_.starts_with('-')));
         else if (!rest_.starts_with("-]") && take("-"))

@@ -128,7 +128,7 @@ Value scanned(Evaluation& run, const Value& input, const Value& pattern) {
 Object group_place(Evaluation& run, const Matches& matches, size_t number) {
   const std::string_view part = matches.group(number);
   if (part.empty()) return run.give_up(), Object();
-  const std::string_view before(matches.text.data(), part.data());
+  const std::string_view before(matches.text.begin(), part.begin());
   run.spend_bytes(before.size());
   Object out;
   out.append("offset", static_cast<int64_t>(count_characters(before)));

@@ -19,7 +19,7 @@ class Tokens {
   bool is(std::string_view wanted) const {
     return (kind_ == Kind::symbol || kind_ == Kind::word) && text_ == wanted;
   }
-  std::string_view from_here() const { return {text_.data(), rest_.data() + rest_.size()}; }
+  std::string_view from_here() const { return {text_.begin(), rest_.end()}; }
   // True if a quote follows the token directly.
   bool touches_quote() const { return rest_.starts_with('"'); }
 
