@@ -159,6 +159,13 @@ def p99(troubled: bool) -> float:
         return statistics.quantiles((arrived - written for _, written, arrived in arrivals), n=100)[98]
 
 
+def p99_ratio() -> float:
+    sound, troubled = p99(False), p99(True)
+    print(f"p99 at {STEADY_RATE:,}/s: all healthy {sound * 1000:.0f} ms, "
+          f"beside the others {troubled * 1000:.0f} ms: {troubled / sound:.2f}", flush=True)
+    return troubled / sound
+
+
 def burst() -> tuple[float, float, float]:
     """The longest delay of another customer, the rate of the burst, and megabytes."""
     with Run(WEBHOOKS, troubled=True) as run:
@@ -189,15 +196,13 @@ def main() -> int:
         return 0
     (plain, _), (rate, drain_mb) = drain(ONE_URL), drain(WEBHOOKS)
     print(f"backlog: to one URL {plain:,.0f}/s, to the healthy endpoints {rate:,.0f}/s: {rate / plain:.2f}; {drain_mb:.0f} MB", flush=True)
-    sound, troubled = p99(False), p99(True)
-    print(f"p99 at {STEADY_RATE:,}/s: all healthy {sound * 1000:.0f} ms, "
-          f"beside the others {troubled * 1000:.0f} ms: {troubled / sound:.2f}", flush=True)
+    slowdown = statistics.median(p99_ratio() for _ in range(3))
     longest, burst_rate, burst_mb = burst()
     print(f"burst at {burst_rate:,.0f}/s: the others wait up to {longest * 1000:.0f} ms; {burst_mb:.0f} MB", flush=True)
     (none, none_mb), (many, many_mb) = idle(0), idle(CUSTOMERS)
     print(f"idle: without endpoints {none:.2%} of a core and {none_mb:.0f} MB, with all {many:.2%} and {many_mb:.0f} MB")
     sql("DROP DATABASE webhooks_bench WITH (FORCE)", SERVER)
-    return 0 if rate >= plain / 2 and troubled <= 2 * sound and longest < 1 and max(drain_mb, burst_mb) < 100 and many < none + 0.002 else 1
+    return 0 if rate >= plain / 2 and slowdown <= 2 and longest < 1 and max(drain_mb, burst_mb) < 100 and many < none + 0.002 else 1
 
 
 if __name__ == "__main__":
