@@ -67,6 +67,7 @@ async<Result<void>> Flows::add_failing(std::vector<int64_t>& lines) {
 
 // Nothing is cached, so a change counts for the very next request.
 async<Result<void>> Flows::refresh(std::vector<int64_t> lines) {
+  ++refreshes_;
   const Result<void> added = co_await add_failing(lines);
   if (!added || lines.empty()) co_return added;
   const Result<std::shared_ptr<const Keyring>> keyring = co_await service_.keyring();
@@ -130,7 +131,7 @@ Flows::Room Flows::room(int64_t line, size_t running, bool crowded) {
   Room out{0, now + kRecheck - now.time_since_epoch() % kRecheck};
   if (flow.drained) return {SIZE_MAX, out.again};
   const EndpointRow& row = *flow.endpoint;
-  if (row.state != "active" || row.locked || flow.disabling) return out;
+  if (row.state != "active" || row.locked || refreshes_ < flow.disabling_until) return out;
   if (flow.watch.paused(now)) return {0, std::min(out.again, flow.watch.paused_until())};
   const bool down = flow.watch.room(0) != SIZE_MAX;
   const size_t window = !down ? flow.window : crowded && flow.failing ? 0 : 1;
@@ -211,7 +212,8 @@ std::optional<milliseconds> Flows::failed(const EndpointRow& endpoint,
 }
 
 void Flows::disable(Flow& flow, const EndpointRow& endpoint, const std::string& reason) {
-  if (std::exchange(flow.disabling, true)) return;
+  if (refreshes_ < flow.disabling_until) return;
+  flow.disabling_until = UINT64_MAX;
   Object body;
   body.set("customer", endpoint.customer);
   body.set("endpoint", endpoint.id);
@@ -228,7 +230,7 @@ void Flows::disable(Flow& flow, const EndpointRow& endpoint, const std::string& 
             durable::end_waits(tables_.syntax(), tables_.queue(), endpoint.number)},
        .notice = std::move(notice),
        .warning = endpoint.label() + " is disabled: " + reason,
-       .done = [this, line = endpoint.number] { flows_[line].disabling = false; }});
+       .done = [this, line = endpoint.number] { flows_[line].disabling_until = refreshes_ + 1; }});
 }
 
 }  // namespace drom::webhooks

@@ -32,7 +32,8 @@ class Flows final : public durable::LineGate {
     SteadyTime next_slot{};  // of its rate limit
     std::optional<SteadyTime> first_failure;  // since its last success
     bool failing = false;                     // the row says so, or soon will
-    bool disabling = false;
+    // Gets no requests until the refresh with this number, as an earlier one can still read `active`.
+    uint64_t disabling_until = 0;
     bool drained = false;  // it gets no requests, and its retries were made due
   };
 
@@ -48,6 +49,7 @@ class Flows final : public durable::LineGate {
   Upkeep& upkeep_;
   durable::ListSql select_;
   std::unordered_map<int64_t, Flow> flows_;
+  uint64_t refreshes_ = 0;
   SteadyTime recheck_at_{}, forget_at_{};
 };
 
