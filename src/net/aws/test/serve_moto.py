@@ -1,16 +1,19 @@
 """moto's server, with its arguments.
 
-moto replaces a queue's list of messages at each delete, without its lock, and so loses a message that arrives meanwhile."""
+moto changes a queue without its lock. A delete then loses a message that arrives meanwhile, and a receive marks a message that has just
+been deleted as in flight, which blocks its FIFO group for ever."""
 from moto.server import main
-from moto.sqs.models import Queue
-
-delete = Queue.delete_message
+from moto.sqs.models import SQSBackend
 
 
-def delete_alone(queue, handle):
-    with queue._messages_lock:
-        delete(queue, handle)
+def locked(method):
+    def call(backend, queue_name, *arguments, **options):
+        with backend.get_queue(queue_name)._messages_lock:  # a long poll gives it up while it waits
+            return method(backend, queue_name, *arguments, **options)
+
+    return call
 
 
-Queue.delete_message = delete_alone
+for name in ("receive_message", "delete_message", "change_message_visibility"):
+    setattr(SQSBackend, name, locked(getattr(SQSBackend, name)))
 main()
