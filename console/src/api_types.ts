@@ -63,6 +63,16 @@ export interface Route extends Figures {
 export interface Routes {
   now: number;
   routes: Route[];
+  /** Those that hold work back at this moment, on the first thread; pools come first. */
+  limits?: Limit[];
+  /** The processor time of that thread. */
+  loopSeconds?: number;
+}
+
+export interface Limit {
+  subject: string;
+  option: string;
+  size: number;
 }
 
 /** GET readings: the totals of each route, taken every five seconds for the last five minutes, oldest first. */

@@ -27,7 +27,8 @@ constexpr Shape kShapes[] = {
      "name, version, host, pid:int, started:int, now:int, threads:int, running:bool, "
      "mayWrite:bool, history:Switch"},
     {"Switch", "on:bool, setting"},
-    {"Routes", "now:int, routes:[Route]"},
+    {"Routes", "now:int, routes:[Route], limits?:[Limit], loopSeconds?:number"},
+    {"Limit", "subject, option, size:int"},
     {"Readings", "readings:[Reading]"},
     {"Reading", "now:int, routes:[Totals]"},
     {"Totals", "id, count:int, errors:int, seconds:number"},

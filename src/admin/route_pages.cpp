@@ -1,9 +1,12 @@
 #include "admin/route_pages.hpp"
 
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
 #include <set>
 
 #include "base/utf8.hpp"
 #include "observe/all_shards.hpp"
+#include "rt/limit_board.hpp"
 #include "spi/operate/route_control.hpp"
 #include "spi/route_graph.hpp"
 
@@ -60,6 +63,18 @@ Value route_json(Engine& engine, const StepPlace& place, RouteStatus status,
                {"calls", called_routes(RouteGraph::of(engine.context()), place.route)}});
 }
 
+// Each shard has an equal share of a limit, so the first one speaks for all.
+List limits_json(Engine& engine, const Presenter& show) {
+  std::vector<ReachedLimit> reached = LimitBoard::of(engine.context().io()).reached();
+  std::ranges::stable_partition(reached, &ReachedLimit::is_pool);
+  List out;
+  for (const ReachedLimit& one : reached)
+    out.push_back(json({{"subject", show.text(one.subject)},
+                        {"option", one.option},
+                        {"size", json_count(one.size)}}));
+  return out;
+}
+
 }  // namespace
 
 Result<void> find_route(Engine& engine, const std::string& id) {
@@ -85,7 +100,10 @@ async<Result<Value>> read_routes(Engine& engine, Watches& watches, const Present
     if (!only.empty())
       routes.back().object().set("steps", steps_of(places, only, watches.figures(only), show));
   }
-  co_return json({{"now", json_time(engine.clock().wall())}, {"routes", routes}});
+  co_return json({{"now", json_time(engine.clock().wall())},
+                  {"routes", routes},
+                  {"limits", limits_json(engine, show)},
+                  {"loopSeconds", thread_cpu_seconds()}});
 }
 
 }  // namespace drom::admin

@@ -42,7 +42,9 @@ class BrokerConsumer final : public Consumer, public HoldAware, public Redeliver
             .window = options.prefetch,
             .unsettled_max = options.prefetch,
             .overtakes = true,
-            .reports_reads = !features.own_flow};
+            .reports_reads = !features.own_flow,
+            .in_flight_option = options.concurrent_option,
+            .window_option = options.prefetch_option};
   }
   std::string name_of(const Exchange& exchange) const override {
     const auto& name = source_->parts.crash_name;
@@ -112,6 +114,8 @@ SourceOptions read_source_options(const Config& config, const SourceOptionNames&
   out.prefetch = std::max(out.concurrent, static_cast<size_t>(config.integer(names.prefetch)));
   out.deliveries_max = config.integer(names.deliveries_max);
   out.retry_delay = config.duration(names.retry_delay);
+  out.concurrent_option = names.concurrent;
+  out.prefetch_option = names.prefetch;
   return out;
 }
 

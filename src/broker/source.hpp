@@ -23,6 +23,8 @@ struct SourceOptions {
   size_t prefetch = 1;
   int64_t deliveries_max = 5;
   milliseconds retry_delay{1000};
+  const char* concurrent_option = "concurrentConsumers";
+  const char* prefetch_option = "prefetchCount";
 };
 
 // A connector's own names and defaults for them.

@@ -28,7 +28,8 @@ class QueueConsumer final : public Consumer {
             .poll_max = std::max(s_.poll_max, s_.queue.consumers),
             .window = kQueueWindow,
             .overtakes = !s_.judge,
-            .reports_reads = true};
+            .reports_reads = true,
+            .in_flight_option = s_.queue.consumers_option};
   }
   async<Result<void>> open() override {
     stopped_ = false;

@@ -23,6 +23,7 @@ struct QueueOptions {
   bool create_table = true;
   // A take of up to this many rows gives one of each key, so a slow key occupies one consumer only.
   size_t consumers = 0;
+  const char* consumers_option = "concurrentConsumers";
   LineGate* gate = nullptr;  // set if the rows have lines
   ListSql records = {};      // inserts each Settlement::record, in the transaction that settles
 };

@@ -42,6 +42,7 @@ class KeyedWindow {
 
   bool pipelined() const { return rules_.pipelined; }
   size_t in_flight() const { return in_flight_; }
+  size_t running() const { return in_flight_ - behind_; }  // those that wait for no key
   bool has_next() const { return !ready_.empty(); }
 
   // A pipelined group begins before the next poll, while it is still in the CPU's cache.

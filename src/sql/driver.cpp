@@ -130,6 +130,12 @@ async<Result<Rows>> run_lease(Database& database, Command command) {
   return driver->run_for({Caller::Kind::lease}, std::move(command), nullptr);
 }
 
+async<Result<Rows>> run_shared(Database& database, Command command) {
+  auto* const driver = dynamic_cast<Driver*>(&database);
+  if (!driver) return database.run(std::move(command));
+  return driver->run_for({.shares_commit = true}, std::move(command), nullptr);
+}
+
 async<Result<std::vector<Rows>>> execute_lease(Database& database, std::vector<Command> commands) {
   auto* const driver = dynamic_cast<Driver*>(&database);
   if (!driver) return database.execute_all(std::move(commands));

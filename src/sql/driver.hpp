@@ -29,7 +29,8 @@ struct Caller {
   Kind kind = Kind::engine;
   // The transactions that stay open until this call ends; null for one of another data source.
   std::vector<const TransactionResource*> suspended = {};
-  UnitPlan* plan = nullptr;  // of the unit that begins a transaction
+  UnitPlan* plan = nullptr;    // of the unit that begins a transaction
+  bool shares_commit = false;  // see run_shared()
 };
 
 // Runs the calls of parallel branches one at a time. After a failed call it has rolled back, and
@@ -107,5 +108,9 @@ Error not_open(const std::string& data_source);
 // behind other work.
 async<Result<Rows>> run_lease(Database& database, Command command);
 async<Result<std::vector<Rows>>> execute_lease(Database& database, std::vector<Command> commands);
+
+// Database::run() for one of the engine's own writes. While the pool is overloaded, those of several
+// messages can share a round trip and a commit. Each returns after that, with its own outcome.
+async<Result<Rows>> run_shared(Database& database, Command command);
 
 }  // namespace drom::sql

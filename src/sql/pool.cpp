@@ -34,9 +34,17 @@ struct Pool::State : std::enable_shared_from_this<State> {
     Alarm* alarm;
     Use use;
     uint64_t ticket;
+    std::shared_ptr<Heir> heir;
     Permit permit = {};
+
+    bool is_promised() const { return heir && heir->stage == Heir::Stage::promised; }
   };
   struct Queue {
+    Waiter* next() const {
+      const auto found = std::ranges::find_if_not(waiting, &Waiter::is_promised);
+      return found == waiting.end() ? nullptr : *found;
+    }
+
     std::list<Waiter*> waiting;
     size_t spares = 0;  // in use
     uint64_t served = 0;
@@ -67,35 +75,41 @@ struct Pool::State : std::enable_shared_from_this<State> {
     return out;
   }
 
-  void serve(size_t queue, std::optional<size_t> spare_of) {
-    Waiter* const next = queues[queue].waiting.front();
-    queues[queue].waiting.pop_front();
-    ++queues[queue].served;
+  void serve(Queue& queue, Waiter* next, std::optional<size_t> spare_of) {
+    queue.waiting.erase(std::ranges::find(queue.waiting, next));
+    ++queue.served;
     next->permit = take(next->use, spare_of);
     next->alarm->ring();
   }
 
+  void serve_heir(const std::shared_ptr<Heir>& heir) {
+    for (Queue& queue : queues)
+      if (const auto at = std::ranges::find(queue.waiting, heir, &Waiter::heir);
+          at != queue.waiting.end())
+        return serve(queue, *at, std::nullopt);
+  }
+
   std::optional<size_t> next_queue() const {
-    if (!queues[kLease].waiting.empty()) return kLease;
+    if (queues[kLease].next()) return kLease;
     for (size_t i = queues.size() - 1; i >= kNested; --i)
-      if (!queues[i].waiting.empty()) return i;
+      if (queues[i].next()) return i;
     std::optional<size_t> oldest;
-    const auto ticket = [this](size_t i) { return queues[i].waiting.front()->ticket; };
+    const auto ticket = [this](size_t i) { return queues[i].next()->ticket; };
     for (size_t i = 0; i < kLease; ++i)
-      if (!queues[i].waiting.empty() && (!oldest || ticket(i) < ticket(*oldest))) oldest = i;
+      if (queues[i].next() && (!oldest || ticket(i) < ticket(*oldest))) oldest = i;
     return oldest;
   }
 
   void serve_all() {
     if (const std::optional<size_t> queue = next_queue(); queue && shared < size)
-      serve(*queue, std::nullopt);
+      serve(queues[*queue], queues[*queue].next(), std::nullopt);
     for (size_t i = 0; i < queues.size(); ++i)
       if (queues[i].spares == 0) add_spare(i);
   }
 
   void add_spare(size_t queue) {
-    if (!queues[queue].waiting.empty() && queues[queue].spares < spares_max(queue))
-      serve(queue, queue);
+    Waiter* const next = queues[queue].next();
+    if (next && queues[queue].spares < spares_max(queue)) serve(queues[queue], next, queue);
   }
 
   size_t size;
@@ -109,7 +123,10 @@ struct Pool::State : std::enable_shared_from_this<State> {
 Pool::Pool(size_t size, Spares spares) : state_(std::make_shared<State>(size, spares)) {}
 
 bool Pool::is_taken() const { return state_->shared >= state_->size; }
-bool Pool::has_waiters() const { return state_->next_queue().has_value(); }
+bool Pool::has_waiters() const {
+  return std::ranges::any_of(state_->queues, [](const auto& one) { return !one.waiting.empty(); });
+}
+size_t Pool::size() const { return state_->size; }
 void Pool::resize(size_t size) { state_->size = size; }
 
 Pool::Permit& Pool::Permit::operator=(Permit&& other) noexcept {
@@ -118,6 +135,7 @@ Pool::Permit& Pool::Permit::operator=(Permit&& other) noexcept {
   state_ = std::move(other.state_);
   use_ = other.use_;
   spare_of_ = other.spare_of_;
+  heir_ = std::move(other.heir_);
   return *this;
 }
 
@@ -130,11 +148,22 @@ void Pool::Permit::release() {
     --state->shared;
     if (use_ == Use::transaction) --state->shared_transactions;
   }
+  if (heir_) state->serve_heir(std::exchange(heir_, nullptr));
   state->serve_all();
 }
 
+std::shared_ptr<Pool::Heir> Pool::Permit::promise() {
+  const std::optional<size_t> queue =
+      state_ && !spare_of_ && !heir_ ? state_->next_queue() : std::nullopt;
+  if (!queue) return nullptr;
+  const std::shared_ptr<Heir>& heir = state_->queues[*queue].next()->heir;
+  if (!heir || heir->stage != Heir::Stage::free) return nullptr;
+  heir->stage = Heir::Stage::promised;
+  return heir_ = heir;
+}
+
 async<Pool::Permit> Pool::enter(const Caller& caller, Use use, Cancellation* cancellation,
-                                Clock& clock, milliseconds timeout) {
+                                Clock& clock, milliseconds timeout, std::shared_ptr<Heir> heir) {
   const std::shared_ptr<State> state = state_;
   // No waiter depends on the spare places of kTransaction.
   if (caller.kind == Caller::Kind::aside && state->spares == Spares::allowed)
@@ -144,7 +173,7 @@ async<Pool::Permit> Pool::enter(const Caller& caller, Use use, Cancellation* can
   if (number >= state->queues.size()) state->queues.resize(number + 1);
   State::Queue& queue = state->queues[number];
   const std::unique_ptr<Alarm> alarm = clock.make_alarm();
-  State::Waiter waiter{alarm.get(), use, ++state->tickets};
+  State::Waiter waiter{alarm.get(), use, ++state->tickets, std::move(heir)};
   // Leaves the queue also when the coroutine is destroyed while it waits.
   const auto leave = [&queue](State::Waiter* one) {
     if (!one->permit) queue.waiting.remove(one);
@@ -157,9 +186,14 @@ async<Pool::Permit> Pool::enter(const Caller& caller, Use use, Cancellation* can
   const SteadyTime began = clock.steady();
   for (milliseconds left = timeout; !waiter.permit && left.count() > 0;) {
     const uint64_t served = queue.served;
-    const milliseconds pause = grows ? std::min(left, kStall) : left;
+    const bool was_promised = waiter.is_promised();
+    const milliseconds pause = grows || waiter.heir ? std::min(left, kStall) : left;
     const bool rung = co_await alarm->wait(pause);
     if (rung) break;
+    if (was_promised) {
+      waiter.heir->stage = Heir::Stage::impatient;
+      state->serve_all();
+    }
     if (grows && queue.served == served) state->add_spare(number);
     left = timeout - std::chrono::floor<milliseconds>(clock.steady() - began);
   }

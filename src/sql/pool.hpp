@@ -25,6 +25,12 @@ class Pool {
   Pool(size_t size, Spares spares);
   void resize(size_t size);  // before the first use
 
+  // A waiter whose first trip can be sent before it has a place. The driver derives from it.
+  struct Heir {
+    // impatient: the holder of the promised place is slow, and can even be waiting for the heir.
+    enum class Stage : uint8_t { free, promised, impatient } stage = Stage::free;
+  };
+
   // Passes the place on when destroyed. Can outlive the pool.
   class Permit {
    public:
@@ -34,18 +40,22 @@ class Pool {
     ~Permit() { release(); }
     explicit operator bool() const { return state_ != nullptr; }
     void release();
+    // If the next waiter is an heir, this place goes to it, and it takes no other for a moment.
+    std::shared_ptr<Heir> promise();
 
    private:
     friend class Pool;
     std::shared_ptr<State> state_;
     Use use_ = Use::statement;
     std::optional<size_t> spare_of_;  // the queue whose spare place this is
+    std::shared_ptr<Heir> heir_;
   };
 
   // An empty permit after `timeout` or a cancellation. Does not wait if a place is free.
   async<Permit> enter(const Caller& caller, Use use, Cancellation* cancellation, Clock& clock,
-                      milliseconds timeout);
+                      milliseconds timeout, std::shared_ptr<Heir> heir = nullptr);
   bool has_waiters() const;
+  size_t size() const;
   bool is_taken() const;  // all shared places
 
  private:

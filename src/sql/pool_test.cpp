@@ -26,7 +26,8 @@ class PoolTest : public ::testing::Test {
     return permit;
   }
   async<> enter(Caller caller, Use use, Cancellation* cancellation, Pool::Permit& out) {
-    out = co_await pool.enter(caller, use, cancellation, harness.clock(), std::chrono::seconds(10));
+    out = co_await pool.enter(caller, use, cancellation, harness.clock(), std::chrono::seconds(10),
+                              std::exchange(heir, nullptr));
     ++answered;
   }
   void release(Pool::Permit& permit) {
@@ -38,6 +39,7 @@ class PoolTest : public ::testing::Test {
   testing::Harness harness;
   Pool pool{2, Pool::Spares::allowed};
   std::deque<Pool::Permit> permits;
+  std::shared_ptr<Pool::Heir> heir;  // of the next caller
   int answered = 0;
 };
 
@@ -112,6 +114,35 @@ TEST_F(PoolTest, ForgetsACancelledWaiter) {
   release(first);
   EXPECT_FALSE(cancelled);
   EXPECT_TRUE(next);
+}
+
+TEST_F(PoolTest, AnHeirWaitsForItsPromisedPlaceButNotForLong) {
+  Pool::Permit& slow = ask(Kind::route, Use::transaction);
+  Pool::Permit& other = ask(Kind::route, Use::transaction);
+  const auto own = heir = std::make_shared<Pool::Heir>();
+  const Pool::Permit& promised = ask(Kind::route, Use::transaction);
+  Pool::Permit& later = ask(Kind::route, Use::transaction);
+  EXPECT_EQ(slow.promise(), own);
+  EXPECT_FALSE(other.promise());
+  release(other);
+  EXPECT_TRUE(later);
+  release(later);
+  EXPECT_FALSE(promised);
+  pass(milliseconds(500));
+  EXPECT_TRUE(promised);
+}
+
+TEST_F(PoolTest, APromisedPlaceGoesToItsHeirBeforeOthers) {
+  Pool::Permit& first = ask(Kind::route, Use::transaction);
+  ask(Kind::route, Use::transaction);
+  heir = std::make_shared<Pool::Heir>();
+  const Pool::Permit& promised = ask(Kind::route, Use::transaction);
+  ASSERT_TRUE(first.promise());
+  ask(Kind::route, Use::transaction, 1);
+  const Pool::Permit& nested = ask(Kind::route, Use::transaction, 1);
+  release(first);
+  EXPECT_TRUE(promised);
+  EXPECT_FALSE(nested);
 }
 
 TEST(OnlyReads, TellsQueriesFromChanges) {

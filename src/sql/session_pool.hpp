@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "drom/rt/log.hpp"
+#include "rt/limit_board.hpp"
 #include "rt/real_clock.hpp"
 #include "sql/failover/server_finder.hpp"
 #include "sql/pool.hpp"
@@ -49,6 +50,15 @@ struct SessionPool {
   std::vector<std::unique_ptr<Session>> idle;  // the last used one at the back
   bool opened = false;
   WaitHub hints;
+  LimitBoard::Entry limit = LimitBoard::of(io).add([this](std::vector<ReachedLimit>& out) {
+    if (places.has_waiters())
+      out.push_back({"data source " + options.name, "poolSize", places.size()});
+  });
+};
+
+template <class Session>
+struct SessionHeir : Pool::Heir {
+  std::unique_ptr<Session> session;  // set if its first trip was sent on that
 };
 
 // A borrowed session. It returns to the pool if it is reusable; otherwise it is closed, which makes
@@ -75,6 +85,11 @@ class SessionLease {
   explicit operator bool() const { return session_ != nullptr; }
   Session& operator*() const { return *session_; }
   Session* operator->() const { return session_.get(); }
+  std::shared_ptr<Pool::Heir> promise() { return place_.promise(); }
+  void give_to(SessionHeir<Session>& heir) {
+    heir.session = std::move(session_);
+    give_back();
+  }
   void give_back() {
     if (session_ && core_->opened && session_->reusable())
       core_->idle.push_back(std::move(session_));
@@ -90,18 +105,21 @@ class SessionLease {
 };
 
 template <class Core>
-async<Result<SessionLease<Core>>> acquire(std::shared_ptr<Core> core, Caller caller = Caller(),
-                                          Pool::Use use = Pool::Use::statement,
-                                          Cancellation* cancellation = nullptr) {
+async<Result<SessionLease<Core>>> acquire(
+    std::shared_ptr<Core> core, Caller caller = Caller(), Pool::Use use = Pool::Use::statement,
+    Cancellation* cancellation = nullptr,
+    std::shared_ptr<SessionHeir<typename Core::Session>> heir = nullptr) {
   using Session = typename Core::Session;
   const auto& options = core->options;
   if (!core->opened) co_return not_open(options.name);
   Pool::Permit place = co_await core->places.enter(caller, use, cancellation, *core->real_clock,
-                                                   options.acquire_timeout);
+                                                   options.acquire_timeout, heir);
   if (is_requested(cancellation)) co_return statement_cancelled();
   if (!place)
     co_return no_free_connection(options.name, options.pool_size, options.acquire_timeout);
   if (!core->opened) co_return not_open(options.name);
+  if (heir && heir->session)
+    co_return SessionLease<Core>(core, std::move(place), std::move(heir->session));
   // Detect sessions that were closed while idle (server restart) before sending anything.
   while (!core->idle.empty()) {
     std::unique_ptr<Session> resting = std::move(core->idle.back());

@@ -51,6 +51,9 @@ struct ConsumerTraits {
   // After a failure, poll() returns as soon as a read has worked, even an empty one. Otherwise a
   // poll that has not failed a second after open() counts as a read.
   bool reports_reads = false;
+  // The options that set in_flight_max and window, for `drom status`. Null: there is none.
+  const char* in_flight_option = nullptr;
+  const char* window_option = nullptr;
 };
 
 class Consumer {

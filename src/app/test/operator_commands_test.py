@@ -87,6 +87,15 @@ EVERY_KIND = """
             - sagaStep: { name: reserve, action: "log:reserved", compensation: "sql:INSERT INTO stock VALUES ('saga')" }
             - sagaStep: { name: charge, steps: [throwException: { exceptionType: data, message: no money }] }
 """
+BACKLOG = """
+- from: { uri: "platform-http:/slow", steps: [delay: { constant: "300" }] }
+- from: { uri: "timer:fill?repeatCount=500&period=1&delay=0", steps: [to: "seda:work"] }
+- route:
+    id: send
+    from:
+      uri: seda:work?concurrentConsumers=4
+      steps: [to: "http://127.0.0.1:{{drom.http.port}}/slow?connectionsPerRoute={{connections}}"]
+"""
 IDLE = "- route: { id: idle, from: { uri: 'timer:idle?period=1h&delay=1h', steps: [log: idle] } }"
 WRONG = '{"z": 9007199254740993,  "price": 1.10, "item": "tee"}'
 MENDED = WRONG.replace("tee", "tea")
@@ -239,6 +248,16 @@ class BesideAProcess(Operator):
         self.until(lambda: wanted <= {(one["kind"], one["subject"])
                                       for one in self.objects("status", "--max-age", "1ms", code=2)[0]["attention"]})
         self.assertIn("-> drom trace 7\n", self.drom("status", "--max-age", "1ms", code=2))
+
+    def test_status_names_the_option_that_limits_a_backlog_and_does_not_call_it_a_fault(self):
+        window = "route send: raise concurrentConsumers (4 are in use)"
+        process = self.start("-D", "connections=2", routes=BACKLOG)
+        pool = f"calls to 127.0.0.1:{self.port}: raise connectionsPerRoute (2 are in use)"
+        self.until(lambda: self.objects("status")[0]["limitedBy"] == [pool, window])
+        process.kill()
+        process.wait()
+        self.start("-D", "connections=20", routes=BACKLOG)
+        self.until(lambda: self.drom("status").endswith(f"since its start.\nLimited by {window}\n"))
 
     def test_of_several_processes_a_change_needs_one(self):
         first, second = (self.start(routes=IDLE, place=place) for place in ("a", "b"))

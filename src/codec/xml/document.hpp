@@ -4,6 +4,7 @@
 // variables (xmlFree, xmlXPathNAN), which would load libxml2 at every start.
 #pragma once
 
+#include <libxml/globals.h>
 #include <libxml/tree.h>
 
 #include <memory>
@@ -23,6 +24,22 @@ struct Free {
 };
 using Document = std::unique_ptr<xmlDoc, Free>;
 using Text = std::unique_ptr<xmlChar, Free>;
+
+// Some errors of the library go to stderr unless the thread has a handler for them.
+class Silence {
+ public:
+  Silence() : handler_(xmlGenericError), context_(xmlGenericErrorContext) {
+    xmlSetGenericErrorFunc(nullptr, ignore);
+  }
+  ~Silence() { xmlSetGenericErrorFunc(context_, handler_); }
+  Silence(const Silence&) = delete;
+
+ private:
+  static void ignore(void*, const char*, ...) {}
+
+  xmlGenericErrorFunc handler_;
+  void* context_;
+};
 
 // Loads and initialises the library.
 Result<void> prepare();

@@ -446,7 +446,9 @@ std::unique_ptr<Consumer> make_consumer(const EndpointOptions& options, BuildCon
   parts.features.own_flow = true;
   parts.state->rules = retry_rules(options);
   parts.state->interrupt_time = options.broker.send_timeout;  // of a last reply or commit
-  parts.options = {.concurrent = options.source.concurrent, .prefetch = options.broker.prefetch};
+  parts.options = {.concurrent = options.source.concurrent,
+                   .prefetch = options.broker.prefetch,
+                   .prefetch_option = "prefetch"};
   const auto reader = std::make_shared<Reader>(Reader{
       options, context.shard(), Client::of(options, amqp::Role::receiver, context), parts.state});
   parts.subscribe = [reader] { return std::make_unique<LinkSubscription>(reader); };

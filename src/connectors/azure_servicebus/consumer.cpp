@@ -406,6 +406,8 @@ ConsumerTraits traits_of(const Options& options) {
   out.in_flight_max = options.concurrent * (out.keyed ? options.prefetch + 1 : 1);
   out.poll_max = std::max(options.concurrent, std::min(options.prefetch, kPollMax));
   out.window = options.concurrent + options.prefetch;
+  out.in_flight_option = "maxConcurrentCalls";
+  out.window_option = "prefetchCount";
   if (!options.deletes)
     out.unsettled_max = out.keyed ? options.prefetch : std::max(options.prefetch, kUnsettledMax);
   return out;

@@ -21,7 +21,9 @@ class GrpcConsumer final : public Consumer {
   }
 
   ConsumerTraits traits() const override {
-    return {.in_flight_max = intake_.options.concurrency, .poll_max = intake_.options.concurrency};
+    return {.in_flight_max = intake_.options.concurrency,
+            .poll_max = intake_.options.concurrency,
+            .in_flight_option = "concurrency"};
   }
 
   async<Result<void>> open() override {

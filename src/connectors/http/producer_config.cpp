@@ -135,6 +135,7 @@ Result<void> read_login(const Config& config, BuildContext& context, ProducerOpt
 void read_client(const Config& config, ClientOptions& out) {
   out.connections.per_host = static_cast<size_t>(config.integer("connectionsPerRoute"));
   out.connections.total = static_cast<size_t>(config.integer("maxTotalConnections"));
+  out.connections.by_options = true;
   if (!config.given("connectionsPerRoute") && !config.given("maxTotalConnections"))
     out.connections.spare = ConnectionPool::kSpare;
   out.lease_timeout = config.duration("connectionRequestTimeout");

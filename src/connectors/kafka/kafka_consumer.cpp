@@ -53,11 +53,13 @@ class KafkaConsumer final : public Consumer, public HoldAware, public Redeliveri
     ConsumerTraits traits{.keyed = true, .reports_reads = true};
     // A transaction commits consecutive offsets when its exchange ends.
     if (!transactions_->wanted()) traits.unsettled_max = options.window;
+    traits.window_option = "window";
     if (options.batching) {
       traits.window = options.window / options.poll_max;
       return traits;
     }
     traits.in_flight_max = options.consumers;
+    traits.in_flight_option = "consumersCount";
     traits.poll_max = std::min({kPollMax, options.poll_max, options.window});
     traits.window = options.window;
     return traits;

@@ -37,7 +37,8 @@ class Subscriber final : public Consumer {
   ConsumerTraits traits() const override {
     return {.in_flight_max = o_.source.concurrent,
             .poll_max = std::max(kPollMax, o_.source.concurrent),
-            .window = o_.source.prefetch};
+            .window = o_.source.prefetch,
+            .in_flight_option = o_.source.concurrent_option};
   }
 
   async<Result<void>> open() override {

@@ -52,6 +52,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
     ConsumerTraits out;
     out.in_flight_max = options_.concurrency;
     out.poll_max = options_.concurrency;
+    out.in_flight_option = "concurrency";
     return out;
   }
 

@@ -22,7 +22,8 @@ class Subscriber final : public Consumer {
   ConsumerTraits traits() const override {
     return {.in_flight_max = options_.common.concurrent,
             .poll_max = kPublishedMax,
-            .window = options_.common.prefetch};
+            .window = options_.common.prefetch,
+            .in_flight_option = options_.common.concurrent_option};
   }
 
   async<Result<void>> open() override {

@@ -21,6 +21,7 @@ class SedaConsumer final : public Consumer {
     traits.in_flight_max = options_.concurrent_consumers;
     traits.poll_max = std::max(kPollMax, options_.concurrent_consumers);
     traits.internal = true;
+    traits.in_flight_option = "concurrentConsumers";
     return traits;
   }
   async<Result<void>> open() override {

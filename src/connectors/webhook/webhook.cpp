@@ -289,7 +289,7 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
   options.client.response_timeout = config.duration("timeout");
   options.client.connections = {static_cast<size_t>(config.integer("connectionsPerRoute")),
                                 static_cast<size_t>(config.integer("maxTotalConnections")),
-                                ConnectionPool::kSpare};
+                                ConnectionPool::kSpare, true};
   for (const char* const limit : {"connectionsPerRoute", "maxTotalConnections"}) {
     if (!config.given(limit)) continue;
     options.client.connections.spare = 0;

@@ -23,7 +23,8 @@ constexpr size_t kTogetherMax = 256;
 constexpr size_t kOneKeyPart = 4;
 // The maximum is short, to resume soon after the source recovers.
 constexpr Backoff kSourceRetry{milliseconds(100), 2, milliseconds(2000)};
-constexpr milliseconds kQuietTime{1000};   // see ConsumerTraits::reports_reads
+constexpr milliseconds kQuietTime{1000};  // see ConsumerTraits::reports_reads
+constexpr milliseconds kPromptPoll{50};
 constexpr milliseconds kStallReview{100};  // a full window looks for sends that have become slow
 
 Outcome outcome_of(const Exchange& exchange) {
@@ -187,6 +188,9 @@ void RouteLoop::prepare(Batch& batch) {
 async<> RouteLoop::poll_until_stopped() {
   const boost::asio::any_io_executor loop = co_await boost::asio::this_coro::executor;
   FairShare share(loop);
+  const LimitBoard::Entry limit =
+      LimitBoard::of(boost::asio::query(loop, boost::asio::execution::context))
+          .add([this](std::vector<ReachedLimit>& out) { add_reached_limit(out); });
   while (true) {
     // Independent requests must not wait behind a slow script.
     const bool apart = runner_.waits_for_scripts() && traits_.in_flight_max > 1 && !traits_.keyed;
@@ -212,6 +216,7 @@ async<> RouteLoop::poll_until_stopped() {
     }
     Result<Batch> polled = co_await consumer_->poll(want);
     if (quiet_) quiet_->ring();
+    backlog_ = polled && !polled->empty() && s_.clock.steady() - asked < kPromptPoll;
     if (!polled) {
       if (stopping_) co_return;
       poll_failed_ = true;

@@ -15,6 +15,7 @@
 #include "engine/run/route_runner.hpp"
 #include "engine/run/share_limit.hpp"
 #include "machines/keyed_window.hpp"
+#include "rt/limit_board.hpp"
 #include "rt/task_group.hpp"
 #include "spi/attachments/exchange_transactions.hpp"
 #include "spi/destinations.hpp"
@@ -88,6 +89,15 @@ class RouteLoop {
   void wake_worker();
   bool may_work() const;
   void review_stalled();
+  // A window that is full of messages that wait for their keys would gain nothing from more places.
+  void add_reached_limit(std::vector<ReachedLimit>& out) const {
+    const size_t size = traits_.in_flight_max;
+    const char* const option =
+        window_.pipelined() ? traits_.window_option : traits_.in_flight_option;
+    const size_t running = window_.pipelined() || size == 1 ? window_.running() : workers_busy_;
+    if (option && backlog_ && !runner_.batchwise() && 4 * running >= 3 * size)
+      out.push_back({"route " + runner_.id(), option, size, false});
+  }
   void prepare(Batch& batch);
 
   LoopServices s_;
@@ -108,6 +118,7 @@ class RouteLoop {
   bool settling_held_ = false;
   std::shared_ptr<Destinations> destinations_;  // null: all messages go the same way
   size_t stalled_ = 0;
+  bool backlog_ = false;  // the last poll had messages at once
 
   // Worker pool.
   std::deque<RouteRunner::FailedSend> to_recover_;

@@ -1,6 +1,5 @@
 #include "languages/xpath/evaluator.hpp"
 
-#include <libxml/globals.h>
 #include <libxml/xpathInternals.h>
 
 #include <algorithm>
@@ -297,22 +296,6 @@ bool is_local(std::string_view path) {
   return lacks("::") && lacks("..") && lacks("id(") && code.find("//") == code.rfind("//");
 }
 
-// Some errors of the library go to stderr unless the thread has a handler for them.
-class Silence {
- public:
-  Silence() : handler_(xmlGenericError), context_(xmlGenericErrorContext) {
-    xmlSetGenericErrorFunc(nullptr, ignore);
-  }
-  ~Silence() { xmlSetGenericErrorFunc(context_, handler_); }
-  Silence(const Silence&) = delete;
-
- private:
-  static void ignore(void*, const char*, ...) {}
-
-  xmlGenericErrorFunc handler_;
-  void* context_;
-};
-
 }  // namespace
 
 Sandbox::Serve make_evaluator() {
@@ -339,7 +322,7 @@ std::optional<Result<Value>> InProcess::run(const Value& input, const Exchange& 
   const std::string_view bytes = input.raw();
   if ((!input.is_text() && !input.is_bytes()) || bytes.size() > kDocumentBytesMax)
     return std::nullopt;
-  const Silence silence;
+  const xml::Silence silence;
   const auto tree = parsed_once<Tree>(exchange, input, [&]() -> Result<Tree> {
     const auto marks =
         static_cast<size_t>(std::ranges::count(bytes, '<') + std::ranges::count(bytes, '='));

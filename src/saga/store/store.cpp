@@ -2,6 +2,8 @@
 
 #include "durable/bucket_owner.hpp"
 
+#include "sql/constants.hpp"
+#include "sql/driver.hpp"
 #include "sql/last_statement.hpp"
 #include "sql/storable_error.hpp"
 
@@ -404,9 +406,11 @@ std::optional<sql::Command> Store::merged_write(Record& record, bool must_win) {
   if (ends) add(kEnds, {Value(seq)});
   const Address& at = record.address;
   if (ends && record.definition->waits()) add(kHasEvents, {at.service, at.name, at.correlation});
-  std::string& text = merged_[parts];
+  const std::string constants = sql::take_constants(out.params);
+  std::string& text = merged_[{parts, constants}];
   if (text.empty())
-    text = durable::statement(syntax_, merged_text(syntax_, parts, head_parameters), {});
+    text = sql::with_constants(
+        durable::statement(syntax_, merged_text(syntax_, parts, head_parameters), {}), constants);
   out.sql = text;
   return out;
 }
@@ -414,7 +418,9 @@ std::optional<sql::Command> Store::merged_write(Record& record, bool must_win) {
 async<Result<bool>> Store::save(Record& record, UnitOfWork* unit) {
   before_save(record);
   if (std::optional<sql::Command> merged = merged_write(record, false)) {
-    const Result<sql::Rows> done = co_await query(std::move(*merged), unit);
+    async<Result<sql::Rows>> write =
+        unit ? query(std::move(*merged), unit) : sql::run_shared(database_, std::move(*merged));
+    const Result<sql::Rows> done = co_await std::move(write);
     if (!done) co_return done.error();
     if (integer(done->rows.at(0).at(0)) == 0) co_return false;
   } else {

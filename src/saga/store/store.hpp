@@ -61,7 +61,7 @@ class Store {
   Clock& clock_;
   Rng rng_{entropy_seed()};  // not the engine's: equal seeds must not give equal ids
   std::map<const char*, std::string> statements_;
-  std::map<unsigned, std::string> merged_;  // by its parts
+  std::map<std::pair<unsigned, std::string>, std::string> merged_;  // by its parts and constants
   std::map<std::string, DefinitionPtr> definitions_;
 };
 

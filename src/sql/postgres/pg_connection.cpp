@@ -1,5 +1,7 @@
 #include "sql/postgres/pg_connection.hpp"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -37,6 +39,9 @@ bool is_stale_plan(const PGresult* answer) {
          std::string_view(PQresultErrorMessage(answer)).find("cached plan must not change") !=
              std::string_view::npos;
 }
+
+// libpq flushes after each trip; this lets two share a packet. It fails for a Unix socket.
+void cork(int socket, int on) { setsockopt(socket, IPPROTO_TCP, TCP_CORK, &on, sizeof on); }
 
 Rows to_rows(const PGresult* answer) {
   Rows out;
@@ -207,10 +212,13 @@ async<Result<void>> PgConnection::collect(Answers& answers, milliseconds patienc
   }
 }
 
-async<Result<std::vector<Rows>>> PgConnection::run(const PgTrip& trip, Cancellation* cancellation) {
+async<Result<std::vector<Rows>>> PgConnection::run(const PgTrip& trip, Cancellation* cancellation,
+                                                   std::shared_ptr<PgHeir> heir) {
   for (int tries = 1;; ++tries) {
-    Result<std::vector<Rows>> rows = co_await run_once(trip, cancellation);
-    if (rows || !stale_ || cancelling_ || tries == kStaleTries) co_return rows;
+    Result<std::vector<Rows>> rows = co_await run_once(trip, cancellation, heir);
+    heir.reset();
+    if (!rows && guards_ahead_ && before_commit_) co_await discard_ahead();
+    if (rows || !stale_ || guards_ahead_ || cancelling_ || tries == kStaleTries) co_return rows;
     if (PQtransactionStatus(handle_.get()) != PQTRANS_INERROR) continue;
     async<Result<void>> undo = continues_ ? undo_guards() : roll_back();
     const Result<void> undone = co_await std::move(undo);
@@ -218,9 +226,40 @@ async<Result<std::vector<Rows>>> PgConnection::run(const PgTrip& trip, Cancellat
   }
 }
 
+// The server has skipped that trip, since the transaction before it is still open.
+async<> PgConnection::discard_ahead() {
+  heir_.reset();
+  locked_.clear();
+  busy_ = true;
+  Answers answers;
+  const Result<void> collected = co_await collect(answers, patience(1));
+  if (!collected) co_return;
+  busy_ = false;
+  guards_ahead_.reset();
+}
+
+bool PgConnection::send_ahead(const std::shared_ptr<PgHeir>& heir) {
+  if (!heir || !heir->trip || !is_ready(*heir->trip)) return true;
+  const bool continues = std::exchange(continues_, false);
+  const size_t guard_answers = guard_answers_;
+  const bool sent = send(*heir->trip);
+  guards_ahead_ = std::exchange(guard_answers_, guard_answers);
+  continues_ = continues;
+  heir_ = heir;
+  return sent;
+}
+
+std::shared_ptr<PgHeir> PgConnection::take_heir() {
+  std::shared_ptr<PgHeir> heir = std::exchange(heir_, nullptr);
+  return busy_ || cancelling_ || read_only_ || server_->is_left() ? nullptr : heir;
+}
+
 async<Result<std::vector<Rows>>> PgConnection::run_once(const PgTrip& trip,
-                                                        Cancellation* cancellation) {
-  continues_ = in_transaction();
+                                                        Cancellation* cancellation,
+                                                        const std::shared_ptr<PgHeir>& heir) {
+  const std::optional<size_t> sent_ahead = std::exchange(guards_ahead_, std::nullopt);
+  guard_answers_ = sent_ahead.value_or(0);
+  continues_ = !sent_ahead && in_transaction();
   stale_ = false;
   busy_ = true;
   before_commit_ = true;
@@ -229,9 +268,8 @@ async<Result<std::vector<Rows>>> PgConnection::run_once(const PgTrip& trip,
     cancelling_ = true;
     watcher_.interrupt();
   });
-  Result<void> ready = co_await prepare(trip.commands);
-  if (ready) ready = co_await learn_zone(trip.commands);
-  if (ready) ready = check(trip.commands);
+  Result<void> ready;
+  if (!sent_ahead && !is_ready(trip)) ready = co_await make_ready(trip);
   if (ready && cancelling_) ready = statement_cancelled();
   if (!ready) {
     busy_ = ready.error().retryable();
@@ -241,7 +279,11 @@ async<Result<std::vector<Rows>>> PgConnection::run_once(const PgTrip& trip,
       trip.commit || (!trip.begin && PQtransactionStatus(handle_.get()) == PQTRANS_IDLE);
   before_commit_ = false;
   if (trip.commit && failpoint("commit.before")) co_return failpoint_error("commit.before");
-  if (!send(trip)) co_return lost();
+  if (heir) cork(PQsocket(handle_.get()), 1);
+  if (!sent_ahead && !send(trip)) co_return lost();
+  // The commit is under way, so a failure of this shows when its answer is read.
+  const bool intact = send_ahead(heir);
+  if (heir) cork(PQsocket(handle_.get()), 0);
   if (trip.commit && failpoint("commit.sent")) co_return unknown("commit.sent");
   Answers answers;
   const Result<void> collected = co_await collect(answers, patience(trip.commands.size()));
@@ -251,7 +293,7 @@ async<Result<std::vector<Rows>>> PgConnection::run_once(const PgTrip& trip,
     if (may_commit) error.what += "; whether the work was committed is unknown";
     co_return error;
   }
-  busy_ = false;
+  busy_ = !intact;
   server_->answered = true;
   for (Prepared& old : statements_.trim())
     if (!old.name.empty()) unwanted_.push_back(std::move(old.name));
@@ -322,7 +364,7 @@ async<Result<void>> PgConnection::script(const std::string& text) {
 }
 
 async<Result<void>> PgConnection::roll_back() {
-  if (cancelling_) co_return Result<void>();  // the session is closed instead
+  if (cancelling_ || guards_ahead_) co_return Result<void>();  // the session is closed instead
   busy_ = true;
   has_statements_ = false;
   if (!send_text("ROLLBACK") || !PQpipelineSync(handle_.get())) co_return lost();
@@ -333,7 +375,7 @@ async<Result<void>> PgConnection::roll_back() {
 }
 
 bool PgConnection::reusable() const {
-  return !busy_ && !cancelling_ && !read_only_ && !server_->is_left() &&
+  return !busy_ && !guards_ahead_ && !cancelling_ && !read_only_ && !server_->is_left() &&
          PQstatus(handle_.get()) == CONNECTION_OK &&
          PQtransactionStatus(handle_.get()) == PQTRANS_IDLE;
 }

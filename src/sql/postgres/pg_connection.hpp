@@ -25,6 +25,7 @@
 namespace drom::sql {
 
 struct PgCore;
+struct PgHeir;
 
 struct PostgresOptions : ServerOptions {
   std::string url;                                            // URI or conninfo; may be empty
@@ -76,7 +77,11 @@ class PgConnection {
 
   // After an error of kind not_connected or timeout the outcome is unknown. Check reusable() after
   // any error. A cancellation asks the server to end the statement, and the call waits for its answer.
-  async<Result<std::vector<Rows>>> run(const PgTrip& trip, Cancellation* cancellation = nullptr);
+  // The trip of `heir` is sent right behind one that commits, if it needs no preparation.
+  async<Result<std::vector<Rows>>> run(const PgTrip& trip, Cancellation* cancellation = nullptr,
+                                       std::shared_ptr<PgHeir> heir = nullptr);
+  // The heir whose trip is under way, if the session is fit for it. Its run() then only reads.
+  std::shared_ptr<PgHeir> take_heir();
   async<Result<void>> script(const std::string& text);
   async<Result<void>> roll_back();
 
@@ -132,7 +137,12 @@ class PgConnection {
   async<Result<void>> dial();
   async<Result<void>> set_up();
   async<Result<void>> prepare(const std::vector<Command>& commands);
-  async<Result<std::vector<Rows>>> run_once(const PgTrip& trip, Cancellation* cancellation);
+  async<Result<std::vector<Rows>>> run_once(const PgTrip& trip, Cancellation* cancellation,
+                                            const std::shared_ptr<PgHeir>& heir);
+  async<Result<void>> make_ready(const PgTrip& trip);
+  bool is_ready(const PgTrip& trip);
+  bool send_ahead(const std::shared_ptr<PgHeir>& heir);
+  async<> discard_ahead();
   async<Result<void>> add_guards(std::vector<Fresh>& fresh, const std::vector<Command>& commands);
   async<Result<void>> add_guard(const std::string& table);
   async<Result<Answer>> try_request(std::function<int()> request);
@@ -181,6 +191,9 @@ class PgConnection {
   bool continues_ = false;  // earlier trips belong to its transaction
   size_t guard_answers_ = 0;
   bool stale_ = false;  // it has failed by old types, and can be undone and repeated
+  // Of the trip that was sent ahead.
+  std::optional<size_t> guards_ahead_;
+  std::shared_ptr<PgHeir> heir_;
   // True: statements are prepared once, under a name. False behind a pooler.
   bool named_ = false;
   const uint64_t number_;              // counts the sessions of the data source

@@ -18,6 +18,8 @@
 
 namespace drom::sql {
 
+struct PgGroup;
+
 struct PgCore : SessionPool<PostgresOptions, PgConnection> {
   static const char* product() { return "PostgreSQL"; }
 
@@ -28,6 +30,7 @@ struct PgCore : SessionPool<PostgresOptions, PgConnection> {
   uint64_t sessions = 0;  // connected so far
   bool pooled = false;    // the server is behind a connection pooler
   std::map<std::string, SessionZone, std::less<>> zones;  // by name
+  std::shared_ptr<PgGroup> gathering;                     // writes that will share a commit
 
   // LISTEN: the channels that this process waits on.
   std::set<std::string, std::less<>> channels;
@@ -42,11 +45,29 @@ struct PgCore : SessionPool<PostgresOptions, PgConnection> {
 
 using PgLease = SessionLease<PgCore>;
 
+// A transaction that waits for a session. Its first trip can follow the COMMIT of the one before it,
+// so that the session does not idle for a round trip. That trip never commits: if the heir does not
+// get the session, that is closed, and the trip is sent again on another.
+struct PgHeir : SessionHeir<PgConnection> {
+  const PgTrip* trip = nullptr;  // null: it waits no longer
+};
+// Runs a trip on a borrowed session. After one that commits, call pass_on().
+async<Result<std::vector<Rows>>> run_borrowed(const PgCore& core, PgLease& lease,
+                                              const PgTrip& trip, Cancellation* cancellation);
+void pass_on(PgLease& lease);
+
 // Borrows a session into `lease`, and runs its first trip. If the server is read-only, the trip is
 // repeated on the one that takes its place. Without a session `lease` stays empty.
 async<Result<std::vector<Rows>>> run_first(std::shared_ptr<PgCore> core, PgLease& lease,
                                            const Caller& caller, Pool::Use use, const PgTrip& trip,
                                            Cancellation* cancellation);
+// The commands as one transaction.
+async<Result<std::vector<Rows>>> run_all_of(std::shared_ptr<PgCore> core, Caller caller,
+                                            std::vector<Command> commands,
+                                            Cancellation* cancellation);
+// Runs the write in one transaction with those of the next moment. Empty: it was not written, and
+// has to run alone.
+async<std::optional<Result<Rows>>> run_in_group(std::shared_ptr<PgCore> core, Command command);
 // `init` is the user's DDL, which waits for its locks as it would in psql.
 enum class PgScript : uint8_t { own, init };
 async<Result<void>> run_pg_script(std::shared_ptr<PgCore> core, std::string text, PgScript kind);

@@ -82,6 +82,27 @@ std::string PgConnection::new_name() {
          std::to_string(next_name_++);
 }
 
+// True if make_ready() would have nothing to do.
+bool PgConnection::is_ready(const PgTrip& trip) {
+  PgParam scratch;
+  return std::ranges::all_of(trip.commands, [&](const Command& command) {
+    const Prepared* const prepared = find(command);
+    if (!prepared || command.params.size() != prepared->types.size()) return false;
+    for (size_t p = 0; p < command.params.size(); ++p)
+      if (goes_as_local_time(command.params[p], prepared->types[p]) ||
+          !encode(command.params[p], prepared->types[p], zone_, scratch))
+        return false;
+    return true;
+  });
+}
+
+async<Result<void>> PgConnection::make_ready(const PgTrip& trip) {
+  Result<void> ready = co_await prepare(trip.commands);
+  if (ready) ready = co_await learn_zone(trip.commands);
+  if (ready) ready = check(trip.commands);
+  co_return ready;
+}
+
 // The first round finds the inferred types. A second one declares the types of values that do not
 // fit them.
 async<Result<void>> PgConnection::prepare(const std::vector<Command>& commands) {

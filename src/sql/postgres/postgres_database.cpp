@@ -21,6 +21,10 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
   async<Result<Rows>> send_one(Caller caller, Command command,
                                Cancellation* cancellation) override {
     const std::shared_ptr<PgCore> core = core_;
+    if (caller.shares_commit && core->places.has_waiters()) {
+      std::optional<Result<Rows>> shared = co_await run_in_group(core, command);
+      if (shared) co_return std::move(*shared);
+    }
     std::vector<Command> commands;
     commands.push_back(std::move(command));
     const PgTrip trip(std::move(commands), false, false);
@@ -39,17 +43,7 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
 
   async<Result<std::vector<Rows>>> send_all(Caller caller, std::vector<Command> commands,
                                             Cancellation* cancellation) override {
-    const std::shared_ptr<PgCore> core = core_;
-    if (commands.empty()) co_return std::vector<Rows>();
-    const PgTrip trip(std::move(commands), true, true);
-    PgLease lease;
-    Result<std::vector<Rows>> rows =
-        co_await run_first(core, lease, caller, Pool::Use::statement, trip, cancellation);
-    if (!rows && lease && lease->in_transaction()) {
-      const Result<void> undone = co_await lease->roll_back();
-      if (!undone) core->log.debug("sql", "rollback: " + undone.error().what);
-    }
-    co_return rows;
+    return run_all_of(core_, std::move(caller), std::move(commands), cancellation);
   }
 
   async<Result<void>> script(std::string text) override {

@@ -4,6 +4,7 @@
 #include <array>
 #include <bit>
 
+#include "base/at_exit.hpp"
 #include "base/value_wire.hpp"
 #include "rt/failpoint.hpp"
 #include "sql/route_call.hpp"
@@ -51,16 +52,6 @@ bool can_share(const SqliteUnit& unit, std::span<const Command> commands) {
          unit.bytes + footprint(commands) <= kJournalBytesMax &&
          std::ranges::all_of(commands, is_row_statement, &Command::sql);
 }
-
-// Also runs after an exception.
-template <class F>
-struct AtExit {
-  F action;
-  explicit AtExit(F given) : action(std::move(given)) {}
-  AtExit(const AtExit&) = delete;
-  AtExit& operator=(const AtExit&) = delete;
-  ~AtExit() { action(); }
-};
 
 Error lost_basis() {
   Error error(ErrorKind::transient,

@@ -1,4 +1,5 @@
 // `drom status`: everything that is stuck, and why.
+#include "app/cli/operate/bottleneck.hpp"
 #include "app/cli/operate/stores.hpp"
 #include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_print.hpp"
@@ -27,6 +28,7 @@ class Survey {
     running = (*info)["running"].flag();
     if (running) {
       routes = ask("routes");
+      bottlenecks = find_bottlenecks(client_, routes);
       for (const Answer& route : routes["routes"].items()) look_at_route(route);
       for (const Answer& breaker : ask("breakers")["breakers"].items()) look_at_breaker(breaker);
     }
@@ -41,6 +43,7 @@ class Survey {
   Answer routes;
   Answer stores;
   std::vector<Concern> concerns;
+  std::vector<std::string> bottlenecks;  // no fault, so they leave the exit code alone
 
  private:
   // A part that cannot be read is itself a concern, and the other parts are still shown.
@@ -189,6 +192,7 @@ Value survey_json(const Client& client, const Survey& survey) {
   out.set("source", client.title);
   out.set("running", survey.running);
   out.set("attention", std::move(concerns));
+  out.set("limitedBy", List(survey.bottlenecks.begin(), survey.bottlenecks.end()));
   out.set("stores", survey.stores["stores"].value());
   out.set("routes", survey.routes.missing() ? Value(List()) : survey.routes["routes"].value());
   return out;
@@ -224,6 +228,7 @@ void print_survey(const Client& client, const Survey& survey) {
   }
   say("This process: " + std::to_string(started) + " of " + counted(std::ssize(routes), "route") +
       " started, " + counted(failed, "failure") + " since its start.");
+  for (const std::string& one : survey.bottlenecks) say("Limited by " + printable(one, 300));
 }
 
 }  // namespace

@@ -123,7 +123,8 @@ Result<void> make_service(const std::string& name, const Config& config, BuildCo
                     .name = tables.queue(),
                     .lease = config.duration("lease"),
                     .create_table = config.flag("createTable"),
-                    .consumers = places_for(config, context)};
+                    .consumers = places_for(config, context),
+                    .consumers_option = "maxInFlight"};
   for (const Result<void>& read :
        {read_schedule(config, settings), read_client(config, settings.client)})
     if (!read) return read;

@@ -2,6 +2,7 @@
 // connections, and resends a request only if repeating it is safe. Event loop thread only.
 #pragma once
 
+#include <boost/asio/io_context.hpp>
 #include <memory>
 #include <set>
 #include <string>
@@ -76,6 +77,8 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   Log* log_ = nullptr;
   Sweep sweep_;
   std::shared_ptr<ConnectionPool> pool_;
+  LimitBoard::Entry limit_ =
+      LimitBoard::of(io_).add(std::bind_front(&ConnectionPool::add_reached_limit, pool_));
   std::map<std::string, TlsContext> contexts_;  // shared by hosts: each holds all authorities
   std::set<Alarm*> pauses_;
   bool stopped_ = false;

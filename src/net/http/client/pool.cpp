@@ -1,5 +1,7 @@
 #include "net/http/client/pool.hpp"
 
+#include <algorithm>
+
 #include "drom/rt/clock.hpp"
 
 namespace drom::http {
@@ -133,6 +135,19 @@ void ConnectionPool::close_oldest_idle() {
   DROM_ASSERT(oldest);  // only hosts without connections are forgotten
   oldest->idle_.erase(oldest->idle_.begin());
   --idle_;
+}
+
+void ConnectionPool::add_reached_limit(std::vector<ReachedLimit>& out) const {
+  const auto first = std::ranges::find_if(
+      waiting_, [](const Waiter* one) { return one->limits.by_options && !one->granted; });
+  if (first == waiting_.end()) return;
+  const Limits& limits = (*first)->limits;
+  const Host& host = *(*first)->host;
+  if (host.busy_ >= limits.per_host)
+    out.push_back(
+        {"calls to " + host.way.target.authority(), "connectionsPerRoute", limits.per_host});
+  else
+    out.push_back({"HTTP calls", "maxTotalConnections", limits.total});
 }
 
 void ConnectionPool::clear() {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "net/http/client/connection.hpp"
+#include "rt/limit_board.hpp"
 
 namespace drom::http {
 
@@ -20,7 +21,8 @@ class ConnectionPool : public std::enable_shared_from_this<ConnectionPool> {
   struct Limits {
     size_t per_host = 20;
     size_t total = 200;
-    size_t spare = 0;  // for each caller and host, while others use up a limit
+    size_t spare = 0;         // for each caller and host, while others use up a limit
+    bool by_options = false;  // connectionsPerRoute and maxTotalConnections set them
   };
 
   // One target with one set of certificates, reached in one way.
@@ -82,6 +84,8 @@ class ConnectionPool : public std::enable_shared_from_this<ConnectionPool> {
   // Closes idle connections.
   void clear();
   size_t busy() const { return busy_; }
+  // That which keeps the longest waiter from a connection.
+  void add_reached_limit(std::vector<ReachedLimit>& out) const;
 
  private:
   struct Waiter {
