@@ -18,6 +18,7 @@
 #include "base/charset.hpp"
 #include "base/lazy_library.hpp"
 #include "codec/xml/document.hpp"
+#include "connectors/xslt/budget.hpp"
 #include "connectors/xslt/plain_numbers.hpp"
 
 namespace drom::xslt {
@@ -25,11 +26,12 @@ namespace {
 
 constexpr std::string_view kXslNamespace = "http://www.w3.org/1999/XSL/Transform";
 constexpr size_t kReportBytesMax = 400;
+constexpr size_t kRestAfterFailure = 50;
 
 template <class T>
 using Held = std::unique_ptr<T, void (*)(T*)>;
 
-// The library's callbacks are global, and a child serves one request at a time.
+// The library's callbacks are global, and a thread serves one request at a time.
 struct Request {
   const Sandbox::Ask* ask = nullptr;
   xsltTransformContext* run = nullptr;
@@ -37,7 +39,7 @@ struct Request {
   std::optional<Error> refusal = {};  // the library would go on without the file
 
   static Request& current() {
-    static Request one;  // lint: allow(global) see above
+    thread_local Request one;
     return one;
   }
   void refuse(Error error) {
@@ -132,9 +134,7 @@ T output_setting(xsltStylesheet* sheet, T xsltStylesheet::* field, T unset) {
   return unset;
 }
 
-Result<xsltStylesheet*> compiled_sheet(const std::string& path) {
-  static std::map<std::string, xsltStylesheet*> sheets;  // lint: allow(global) until the child ends
-  if (const auto known = sheets.find(path); known != sheets.end()) return known->second;
+Result<xsltStylesheet*> compile_sheet(const std::string& path) {
   const Request& request = Request::current();
   const xml::Text url(xmlURIEscapeStr(xml::chars(path), xml::chars("/")));
   xmlDoc* const document = load_document(url.get(), nullptr, 0, nullptr, XSLT_LOAD_START);
@@ -148,7 +148,7 @@ Result<xsltStylesheet*> compiled_sheet(const std::string& path) {
   } else if (!is_known_charset(encoding)) {
     return Error(ErrorKind::data, "xsl:output names the unknown encoding '" + encoding + "'");
   }
-  return sheets[path] = sheet;
+  return sheet;
 }
 
 Value parameter_names(xsltStylesheet* sheet) {
@@ -186,9 +186,21 @@ Result<Value> serialized(xmlDoc* result, xsltStylesheet* sheet, bool as_bytes) {
   return as_bytes ? Value(Bytes(std::move(bytes))) : Value(std::move(bytes));
 }
 
-Result<Value> transform(xsltStylesheet* sheet, const Value& input, const Object& parameters,
-                        bool as_bytes) {
-  const Result<xml::Document> document = xml::parse(input);
+int refuse_effect(xsltSecurityPrefs*, xsltTransformContext*, const char*) {
+  Request::current().refuse(Error(ErrorKind::data, "a stylesheet cannot write documents",
+                                  "return one result, and send it to `file`"));
+  return 0;
+}
+
+xsltSecurityPrefs* rules_against(std::initializer_list<xsltSecurityOption> effects) {
+  xsltSecurityPrefs* const rules = xsltNewSecurityPrefs();
+  for (const auto effect : effects) xsltSetSecurityPrefs(rules, effect, refuse_effect);
+  return rules;
+}
+
+// `rules` are those of the engine's process; null in a child.
+Result<Value> transform(xsltStylesheet* sheet, const List& job, xsltSecurityPrefs* rules) {
+  const Result<xml::Document> document = xml::parse(job[1]);
   if (!document) return document.error();
   Request& request = Request::current();
   const Held<xsltTransformContext> run(xsltNewTransformContext(sheet, document->get()),
@@ -196,28 +208,39 @@ Result<Value> transform(xsltStylesheet* sheet, const Value& input, const Object&
   if (!run) return request.failure("the transformation cannot start");
   request.run = run.get();
   add_plain_numbers(run->xpathCtxt);
-  for (const auto& [name, value] : parameters) {
+  for (const auto& [name, value] : *job[2].as_object()) {
     if (value.is_bool())
       xsltEvalOneUserParam(run.get(), xml::chars(name), xml::chars(value.to_text() + "()"));
     else
       xsltQuoteOneUserParam(run.get(), xml::chars(name), xml::chars(value.to_text()));
   }
+  std::optional<Budget> budget;
+  if (rules) {
+    xsltSetCtxtSecurityPrefs(rules, run.get());
+    budget.emplace(*run);
+  }
   const xml::Document result(
       xsltApplyStylesheetUser(sheet, document->get(), nullptr, nullptr, nullptr, run.get()));
+  budget.reset();
   request.run = nullptr;
   if (run->state == XSLT_STATE_STOPPED && !request.refusal)
     return request.failure("the stylesheet has stopped");
   if (!result || run->state != XSLT_STATE_OK || request.refusal)
     return request.failure("the stylesheet has failed");
-  return serialized(result.get(), sheet, as_bytes);
+  return serialized(result.get(), sheet, *job[3].as_bool());
 }
 
 Result<Value> serve_request(const List& request, const Sandbox::Ask& ask) {
   Request::current() = {.ask = &ask};
-  const Result<xsltStylesheet*> sheet = compiled_sheet(request[0].to_text());
-  if (!sheet) return sheet.error();
-  if (request.size() == 1) return parameter_names(*sheet);
-  return transform(*sheet, request[1], *request[2].as_object(), *request[3].as_bool());
+  static std::map<std::string, xsltStylesheet*> sheets;  // lint: allow(global) until the child ends
+  xsltStylesheet*& sheet = sheets[request[0].to_text()];
+  if (!sheet) {
+    const Result<xsltStylesheet*> compiled = compile_sheet(request[0].to_text());
+    if (!compiled) return compiled.error();
+    sheet = *compiled;
+  }
+  if (request.size() == 1) return parameter_names(sheet);
+  return transform(sheet, request, nullptr);
 }
 
 void forbid_access() {
@@ -228,15 +251,21 @@ void forbid_access() {
     return nullptr;
   });
   xsltSetLoaderFunc(load_document);
-  xsltSecurityPrefs* const rules = xsltNewSecurityPrefs();
-  for (const auto effect :
-       {XSLT_SECPREF_WRITE_FILE, XSLT_SECPREF_CREATE_DIRECTORY, XSLT_SECPREF_WRITE_NETWORK})
-    xsltSetSecurityPrefs(rules, effect, [](xsltSecurityPrefs*, xsltTransformContext*, const char*) {
-      Request::current().refuse(Error(ErrorKind::data, "a stylesheet cannot write documents",
-                                      "return one result, and send it to `file`"));
-      return 0;
-    });
-  xsltSetDefaultSecurityPrefs(rules);
+  xsltSetDefaultSecurityPrefs(rules_against(
+      {XSLT_SECPREF_WRITE_FILE, XSLT_SECPREF_CREATE_DIRECTORY, XSLT_SECPREF_WRITE_NETWORK}));
+}
+
+// The first call prepares the library.
+xsltSecurityPrefs* rules_in_process() {
+  static xsltSecurityPrefs* const rules = [] {
+    Budget::watch_allocations();
+    xsltInit();
+    xsltSetGenericErrorFunc(nullptr, note_report);
+    return rules_against({XSLT_SECPREF_READ_FILE, XSLT_SECPREF_READ_NETWORK,
+                          XSLT_SECPREF_WRITE_FILE, XSLT_SECPREF_CREATE_DIRECTORY,
+                          XSLT_SECPREF_WRITE_NETWORK});
+  }();
+  return rules;
 }
 
 }  // namespace
@@ -259,6 +288,42 @@ Sandbox::Serve make_transformer() {
   exsltSetsRegister();
   exsltStrRegister();
   return serve_request;
+}
+
+// An extension that is missing fails the run, unless the sheet asks for it first.
+std::unique_ptr<InProcess> InProcess::make(const std::string& path, const Value& text) {
+  using namespace std::string_view_literals;
+  for (const std::string_view sign : {"-available"sv, "fallback"sv, "\0"sv})
+    if (text.raw().find(sign) != std::string_view::npos) return nullptr;
+  if (!load_libraries("xslt")) return nullptr;
+  rules_in_process();
+  const xml::Silence silence;
+  const Sandbox::Ask ask = [&text](std::string_view, std::string_view) { return text; };
+  Request::current() = {.ask = &ask};
+  const Result<xsltStylesheet*> sheet = compile_sheet(path);
+  Request::current() = {};
+  return sheet ? std::make_unique<InProcess>(*sheet) : nullptr;
+}
+
+InProcess::~InProcess() { xsltFreeStylesheet(sheet_); }
+
+std::optional<Value> InProcess::run(const List& request) {
+  const Value& input = request[1];
+  size_t bytes = input.raw().size();
+  for (const auto& [name, value] : *request[2].as_object()) bytes += value.raw().size();
+  // The child gets bytes of another character set as text.
+  const bool plain = input.is_text() || (input.is_bytes() && !input.as_bytes()->encoded());
+  if (!plain || bytes > Budget::kInputBytesMax) return std::nullopt;
+  if (rests_ > 0) {
+    --rests_;
+    return std::nullopt;
+  }
+  const xml::Silence silence;
+  Request::current() = {};
+  Result<Value> out = transform(sheet_, request, rules_in_process());
+  if (out) return std::move(*out);
+  rests_ = kRestAfterFailure;
+  return std::nullopt;
 }
 
 }  // namespace drom::xslt

@@ -1,5 +1,5 @@
 // xslt: its options, and what runs in the engine. It reads the files at load time; the library runs
-// in child processes, where time and memory are limited.
+// here within a small budget, and else in child processes, where time and memory are limited.
 #include <algorithm>
 #include <array>
 #include <filesystem>
@@ -10,6 +10,7 @@
 #include "base/utf8.hpp"
 #include "codec/options.hpp"
 #include "codec/xml/document.hpp"
+#include "config/slow_ways.hpp"
 #include "connectors/xslt/transformer.hpp"
 #include "expr/host.hpp"
 #include "model/typed_body.hpp"
@@ -21,13 +22,13 @@
 namespace drom {
 namespace {
 
-// Immutable after loading.
 struct Stylesheet {
   Sandbox sandbox{"xslt", xslt::make_transformer};
   std::string path;
   Object files;  // by the names that the library asks for
   std::vector<std::string> parameters;
   std::set<std::string> texts;  // the parameters that the sheet compares with 'true' or 'false'
+  std::unique_ptr<xslt::InProcess> in_process;  // null: always in a child
   ExpressionPtr source;
   Sandbox::Limits limits{};
   bool as_bytes = false;
@@ -35,7 +36,8 @@ struct Stylesheet {
 };
 
 // A target would encode the result in the charset of the input's Content-Type.
-void fit_declaration(Message& message) {
+void set_result(Message& message, Value result) {
+  message.body = std::move(result);
   const std::string_view declared = declared_charset(message.body.raw());
   if (declared.empty() || !is_utf8_charset(declared)) return;
   const auto type = std::ranges::find_if(message.headers, [](const Headers::Entry& entry) {
@@ -69,10 +71,13 @@ class XsltProducer final : public Producer {
     std::vector<std::pair<Exchange*, Sandbox::Call>> jobs;
     for (Exchange& exchange : batch) {
       Result<List> request = request_for(exchange, scope);
-      if (request) {
-        jobs.emplace_back(&exchange, call_for(exchange, std::move(*request)));
-      } else {
+      if (!request) {
         exchange.fail(std::move(request.error()));
+      } else if (auto result =
+                     sheet_->in_process ? sheet_->in_process->run(*request) : std::nullopt) {
+        set_result(exchange.message, std::move(*result));
+      } else {
+        jobs.emplace_back(&exchange, call_for(exchange, std::move(*request)));
       }
     }
     std::vector<Sandbox::Call*> calls;
@@ -81,8 +86,7 @@ class XsltProducer final : public Producer {
     if (!calls.empty()) co_await sheet_->sandbox.call_all(calls);
     for (auto& [exchange, call] : jobs) {
       if (*call.result) {
-        exchange->message.body = std::move(**call.result);
-        fit_declaration(exchange->message);
+        set_result(exchange->message, std::move(**call.result));
       } else {
         const Error* const recalled = Recall::reason_for(*exchange);
         exchange->fail(recalled ? *recalled : call.result->error());
@@ -170,6 +174,12 @@ Result<void> load_sheet(Stylesheet& sheet, const Config& config) {
   for (const Value& one : *names->as_list()) sheet.parameters.push_back(one.to_text());
   for (const std::string& one : sheet.parameters)
     if (is_compared_with_text(sheet.files, one)) sheet.texts.insert(one);
+  if (sheet.files.size() == 1)
+    sheet.in_process = xslt::InProcess::make(sheet.path, sheet.files.begin()->second);
+  SlowWays::compiling(config.where());
+  if (!sheet.in_process)
+    SlowWays::note(
+        "xslt runs in a child process, since the sheet has several files or tests for extensions");
   return {};
 }
 

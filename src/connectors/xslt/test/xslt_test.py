@@ -46,10 +46,16 @@ SHEETS = {
     "stop": sheet('<xsl:message>early</xsl:message><xsl:message terminate="yes">no price</xsl:message>'),
     "wrong": sheet('<xsl:value-of select="$none"/>'),
     "endless": sheet('<xsl:call-template name="t"/>'),
+    "doubling": sheet('<xsl:param name="s" select="name(*)"/><xsl:call-template name="t">'
+                      '<xsl:with-param name="s" select="concat($s, $s)"/></xsl:call-template>'),
+    "sorted": sheet('<xsl:for-each select="/a/b"><xsl:sort select="count(//b[count(//b) > @n]) - @n" data-type="number"/>'
+                    '<xsl:value-of select="@n"/>,</xsl:for-each>', TEXT),
+    "extension": sheet("""<xsl:value-of select="count(exsl:node-set('a'))"/>""", TEXT),
+    "asks": sheet("""<xsl:value-of select="function-available('exsl:node-set')"/>""", TEXT),
     "slow": sheet(NESTED.format("")),
     "huge": sheet(NESTED.format("x" * 4000)),
 }
-OPTIONS = {"latin": "?output=bytes", "slow": "?maxCpuTime=100ms", "huge": "?maxMemory=16MB"}
+OPTIONS = {"latin": "?output=bytes", "slow": "?maxCpuTime=100ms", "huge": "?maxMemory=16MB", "doubling": "?maxMemory=16MB"}
 ROUTE = """
 - from:
     uri: rest:post:{0}
@@ -114,7 +120,7 @@ class Xslt(unittest.TestCase):
         self.assertNotIn("8859", str(headers))
 
     def test_files_are_those_of_load_time(self):
-        (self.folder / "lib/codes.xml").unlink()
+        (self.folder / "lib/codes.xml").write_text("<c>FR</c>")
         self.assertEqual(self.post("lookup"), b"DE-1.0")
 
     def test_a_message_reaches_no_file_and_no_server(self):
@@ -144,7 +150,17 @@ class Xslt(unittest.TestCase):
         self.assertIn(b"recursion", self.post("endless"))
         self.assertIn(b"time", self.post("slow", wide))
         self.assertIn(b"memory", self.post("huge", wide))
+        self.assertIn(b"memory", self.post("doubling"))
         self.assertTrue(self.post("huge").endswith(b"xxxx"))
+
+    def test_the_result_is_the_same_when_the_engine_leaves_the_work_to_a_child(self):
+        for count in (3, 40, 80):
+            body = "<a>" + "".join(f'<b n="{n}"/>' for n in range(count)) + "</a>"
+            self.assertEqual(self.post("sorted", body).decode(), "".join(f"{n}," for n in reversed(range(count))))
+        self.assertEqual([self.post("extension"), self.post("asks")], [b"1", b"true"])
+        notes = subprocess.run([PROGRAM, "validate", "--verbose", self.folder / "routes.yaml"], capture_output=True, text=True,
+                               timeout=60, check=False)
+        self.assertEqual((notes.stdout + notes.stderr).count("xslt runs in a child"), 3)  # param, lookup, asks
 
 
 if __name__ == "__main__":
