@@ -31,11 +31,12 @@ inline void attach_lasting(Exchange& exchange, const std::type_info& type,
       Attachment{&type, std::move(value), std::move(exchange.attachments), true});
 }
 
-// The newest T; null if there is none.
+// The newest T; null if there is none. A type has one address in the library, and comparing the
+// objects would compare their names.
 template <class T>
 std::shared_ptr<T> attached(const Exchange& exchange) {
   for (const Attachment* one = exchange.attachments.get(); one; one = one->next.get())
-    if (*one->type == typeid(T)) return std::static_pointer_cast<T>(one->value);
+    if (one->type == &typeid(T)) return std::static_pointer_cast<T>(one->value);
   return nullptr;
 }
 

@@ -17,8 +17,9 @@ constexpr size_t size_on(size_t shelf) { return 16 * shelf + 8; }
 
 constexpr size_t kShelves = 128;
 constexpr size_t kSizeMax = size_on(kShelves - 1);
-constexpr size_t kSmallShelves = 32;  // for the nodes of documents
-constexpr size_t kSmallShelfBytes = size_t{64} << 10;
+// Enough for a batch of messages from a broker or an outbox.
+constexpr size_t kSmallShelves = 64;
+constexpr size_t kSmallShelfBytes = size_t{256} << 10;
 constexpr size_t kLargeShelfBlocks = 8;
 
 struct Block {

@@ -11,7 +11,10 @@ namespace drom::lua {
 // Pages that no script has needed stay untouched.
 Arena::Arena() : memory_(std::make_unique_for_overwrite<Memory>()) {}
 
-void Arena::clear() { memory_->head = Head(); }
+void Arena::clear() {
+  memory_->head = Head();
+  light = nullptr;
+}
 
 std::string Arena::save() const {
   return {reinterpret_cast<const char*>(memory_.get()), memory_->head.used};
@@ -28,6 +31,10 @@ inline void* Arena::take(size_t grains) {
   if (grains > (kBytes - head.used) / kGrain) throw GiveUp();
   // A table that is its own __call fills the stack in quadratic time, and no hook sees it.
   if (grains >= head.free.size() && coarse_time() > deadline) throw GiveUp();
+  if (grains > kLargeBytes / kGrain && light) {
+    lua_sethook(light, lua_gethook(light), LUA_MASKCOUNT | LUA_MASKCALL, lua_gethookcount(light));
+    light = nullptr;
+  }
   void* const out = reinterpret_cast<std::byte*>(memory_.get()) + head.used;
   head.used += grains * kGrain;
   return out;

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstddef>
+#include <lua5.4/lua.hpp>
 #include <memory>
 #include <string>
 
@@ -25,9 +26,12 @@ class Arena {
   void restore(const std::string& image);
 
   milliseconds deadline = milliseconds::max();  // in coarse_time()
+  // Its hook sees no calls until there is a large text or table that one could go through.
+  lua_State* light = nullptr;
 
  private:
   static constexpr size_t kGrain = alignof(std::max_align_t);
+  static constexpr size_t kLargeBytes = 4096;
   // It is part of an image.
   struct alignas(kGrain) Head {
     size_t used = sizeof(Head);

@@ -1,6 +1,8 @@
 #include "languages/lua/guards.hpp"
 
+#include "languages/lua/arena.hpp"
 #include "languages/lua/values.hpp"
+#include "rt/coarse_clock.hpp"
 
 namespace drom::lua {
 namespace {
@@ -124,6 +126,9 @@ void check_date(lua_State* state) {
 // The original runs in the frame of its guard, so errors name the same function and line.
 template <void (*kCheck)(lua_State*)>
 int guarded(lua_State* state) {
+  void* arena = nullptr;
+  lua_getallocf(state, &arena);
+  insist(coarse_time() <= static_cast<Arena*>(arena)->deadline);
   kCheck(state);
   return lua_tocfunction(state, lua_upvalueindex(1))(state);
 }

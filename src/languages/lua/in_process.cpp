@@ -31,15 +31,17 @@ struct Image {
 // A state is never closed: all that it has is in the arena.
 class Images {
  public:
-  lua_State* restore(uint64_t id, const std::string& text, int hook_steps, milliseconds time) {
+  lua_State* restore(uint64_t id, const std::string& text, int hook_steps, bool light,
+                     milliseconds time) {
     auto found = images_.find(id);
     if (found == images_.end()) {
       if (images_.size() >= kImagesMax) images_.clear();
       found = images_.emplace(id, Image()).first;
-      found->second = make(text, hook_steps);
+      found->second = make(text, hook_steps, light);
     }
     arena_.restore(found->second.bytes);
     arena_.deadline = coarse_time() + time;
+    arena_.light = light ? found->second.state : nullptr;
     return found->second.state;
   }
 
@@ -56,7 +58,7 @@ class Images {
     return state;
   }
 
-  Image make(const std::string& text, int hook_steps) {
+  Image make(const std::string& text, int hook_steps, bool light) {
     if (prelude_.empty()) prelude_ = *to_byte_code(new_state(), prelude_text(), true);
     const Result<std::string> code = to_byte_code(new_state(), text, false);
     if (!code) return {};
@@ -65,7 +67,7 @@ class Images {
     guard_libraries(state);
     if (!load_script(state, prelude_, *code)) return {};
     lua_checkstack(state, 4 * LUA_MINSTACK);  // else most runs would enlarge it
-    lua_sethook(state, check_allowance, LUA_MASKCOUNT | LUA_MASKCALL, hook_steps);
+    lua_sethook(state, check_allowance, LUA_MASKCOUNT | (light ? 0 : LUA_MASKCALL), hook_steps);
     return {state, arena_.save()};
   }
 
@@ -90,11 +92,13 @@ InProcess::InProcess(std::string text, int64_t steps_max, milliseconds time_max)
 std::optional<Result<Value>> InProcess::run(bool script, const Sandbox::Ask& ask) const {
   thread_local Images images;
   const int64_t hook_steps = std::min(steps_, kStepsOfHook);
+  const bool light = steps_ == kStepsInProcess;  // a change of the hook loses up to one count
   try {
-    lua_State* const state = images.restore(id_, text_, static_cast<int>(hook_steps), time_max_);
+    lua_State* const state =
+        images.restore(id_, text_, static_cast<int>(hook_steps), light, time_max_);
     if (!state) return std::nullopt;
     images.origins.clear();
-    Allowance allowance{.hooks = steps_ / hook_steps,
+    Allowance allowance{.hooks = steps_ / hook_steps - (light ? 1 : 0),
                         .deadline = images.deadline(),
                         .bytes = 2 * Arena::kBytes,
                         .origins = images.origins};

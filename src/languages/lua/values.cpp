@@ -94,6 +94,13 @@ const Value* origin_of(lua_State* state) {
   return origin;
 }
 
+// The table's own push() has made room on the stack.
+void push_item(lua_State* state, const Value& item) {
+  if (item.is_int()) return lua_pushinteger(state, *item.as_int());
+  if (const std::string* const text = item.as_text()) return push_text(state, *text);
+  push(state, item);
+}
+
 // A list gets the room that appending would give it, because `#` of a list with gaps depends on it.
 void push_table(lua_State* state, const Value& value) {
   const Object* const object = value.as_object();
@@ -104,7 +111,7 @@ void push_table(lua_State* state, const Value& value) {
   if (object) {
     for (const auto& [key, item] : *object) {
       push_text(state, key);
-      push(state, item);
+      push_item(state, item);
       lua_rawset(state, -3);
     }
     return;
@@ -112,7 +119,7 @@ void push_table(lua_State* state, const Value& value) {
   lua_Integer index = 0;
   for (const Value& item : *value.as_list()) {
     // A nil would end the list; this is json.null.
-    item.is_null() ? lua_pushlightuserdata(state, nullptr) : push(state, item);
+    item.is_null() ? lua_pushlightuserdata(state, nullptr) : push_item(state, item);
     lua_rawseti(state, -2, ++index);
   }
 }
