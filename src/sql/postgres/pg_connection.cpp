@@ -297,7 +297,10 @@ async<Result<std::vector<Rows>>> PgConnection::run_once(const PgTrip& trip,
   server_->answered = true;
   for (Prepared& old : statements_.trim())
     if (!old.name.empty()) unwanted_.push_back(std::move(old.name));
-  co_return read(trip, answers);
+  Result<std::vector<Rows>> rows = read(trip, answers);
+  // A COMMIT that fails before it runs leaves its transaction open, and that refuses the BEGIN.
+  if (sent_ahead && !answers.list.empty() && has_failed(answers.list.front().get())) stale_ = true;
+  co_return rows;
 }
 
 Result<std::vector<Rows>> PgConnection::read(const PgTrip& trip, const Answers& answers) {

@@ -84,6 +84,22 @@ TEST_P(PgOverload, EachTransactionOfASessionHasItsOwnOutcomeAndRunsOnce) {
   EXPECT_EQ(run("SELECT pg_backend_pid()").rows[0][0], session);
 }
 
+TEST_P(PgOverload, ATransactionSurvivesWhatTheOneBeforeItDoesToTheSession) {
+  use_pool(1);
+  std::set<int> expected;
+  int id = 0;
+  for (const char* const harm :
+       {"SELECT pg_terminate_backend(pg_backend_pid())", "DEALLOCATE ALL"}) {
+    std::vector<async<>> all;
+    all.push_back(transact(++id, Ending::with_last, Command{harm, {}}));
+    all.push_back(transact(++id, Ending::commit));
+    expected.insert(id);
+    harness.run(run_all(std::move(all)));
+  }
+  EXPECT_EQ(done, expected);
+  EXPECT_EQ(stored(), expected);
+}
+
 TEST_P(PgOverload, TheNextTransactionBeginsBeforeTheAnswerToACommitIsRead) {
   use_pool(1);
   harness.run(transact(1, Ending::commit));  // prepares the statement

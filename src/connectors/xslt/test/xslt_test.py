@@ -48,6 +48,8 @@ SHEETS = {
     "endless": sheet('<xsl:call-template name="t"/>'),
     "doubling": sheet('<xsl:param name="s" select="name(*)"/><xsl:call-template name="t">'
                       '<xsl:with-param name="s" select="concat($s, $s)"/></xsl:call-template>'),
+    "deep": sheet('<xsl:param name="n" select="1"/><xsl:if test="$n = 900">end</xsl:if><xsl:if test="$n != 900">'
+                  '<xsl:call-template name="t"><xsl:with-param name="n" select="$n + 1"/></xsl:call-template></xsl:if>', TEXT),
     "sorted": sheet('<xsl:for-each select="/a/b"><xsl:sort select="count(//b[count(//b) > @n]) - @n" data-type="number"/>'
                     '<xsl:value-of select="@n"/>,</xsl:for-each>', TEXT),
     "extension": sheet("""<xsl:value-of select="count(exsl:node-set('a'))"/>""", TEXT),
@@ -157,7 +159,7 @@ class Xslt(unittest.TestCase):
         for count in (3, 40, 80):
             body = "<a>" + "".join(f'<b n="{n}"/>' for n in range(count)) + "</a>"
             self.assertEqual(self.post("sorted", body).decode(), "".join(f"{n}," for n in reversed(range(count))))
-        self.assertEqual([self.post("extension"), self.post("asks")], [b"1", b"true"])
+        self.assertEqual([self.post(name) for name in ("extension", "asks", "deep")], [b"1", b"true", b"end"])
         notes = subprocess.run([PROGRAM, "validate", "--verbose", self.folder / "routes.yaml"], capture_output=True, text=True,
                                timeout=60, check=False)
         self.assertEqual((notes.stdout + notes.stderr).count("xslt runs in a child"), 3)  # param, lookup, asks
