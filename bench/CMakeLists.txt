@@ -1,6 +1,18 @@
 # bench/NAME_bench.cpp is a program each (with Google Benchmark or a main of its own);
 # bench/NAME_bench.py runs whole processes. Every benchmark measures the bare limit in the same run
 # and prints the ratio. bench/bare/ speaks to databases through their C libraries alone.
+
+if(DROM_FUZZ)
+  return()
+endif()
+
+# These two are for `./dev bench peers`.
+add_executable(drom_proxy EXCLUDE_FROM_ALL peers/proxy.cpp)
+target_link_libraries(drom_proxy PRIVATE drom_chaos_parts)
+add_executable(bare_libraries EXCLUDE_FROM_ALL peers/bare_libraries.cpp)
+target_include_directories(bare_libraries SYSTEM PRIVATE /usr/include/libxml2)
+target_link_libraries(bare_libraries PRIVATE Boost::json avro protobuf xslt xml2 z)
+
 if(NOT DROM_BENCH)
   return()
 endif()
@@ -24,4 +36,8 @@ foreach(source ${sources})
   target_link_libraries(${name} PRIVATE drom drom_switches drom_bench_bare benchmark::benchmark
     benchmark::benchmark_main)
   target_precompile_headers(${name} REUSE_FROM drom_pch_asio)
+endforeach()
+# With the allocator of `drom`, since their routes allocate for each message.
+foreach(name http_client_bench kafka_forward_bench)
+  target_sources(${name} PRIVATE ${PROJECT_SOURCE_DIR}/src/app/cli/main_allocator.cpp)
 endforeach()

@@ -11,7 +11,7 @@ import documents
 import psycopg  # type: ignore[import-not-found]
 from channels import PREFETCH, Outbox, Queue, Record, Topic, kafka, plain, rabbit
 from confluent_kafka import OFFSET_END  # type: ignore[import-not-found]
-from programs import DEBEZIUM, RELEASE, SPRING, Program, camel, drom, filled, free_port, java, new_file, release
+from programs import DEBEZIUM, OLDER_RELEASE, SPRING, Program, camel, drom, filled, free_port, java, new_file, release
 from results import ROUNDS, SCALE, Race, require_equal
 
 SAMPLE = 2000
@@ -61,9 +61,9 @@ def address() -> str:
     return f"{rabbit().host}:{rabbit().port}"
 
 
-def relay(start: Callable[..., Program], mode: str, target: Topic | Queue) -> Mover:
-    outbox = Outbox("outbox_orders" if mode == "claim" else "outbox_orders_log")
-    to = (f"{{ uri: 'kafka:{target.name}', parameters: {{ brokers: '{kafka()}' }} }}" if isinstance(target, Topic) else
+def relay(start: Callable[..., Program], mode: str, target: Topic | Queue, database_port: int = 0, brokers: str = "") -> Mover:
+    outbox = Outbox("outbox_orders" if mode == "claim" else "outbox_orders_log", database_port)
+    to = (f"{{ uri: 'kafka:{target.name}', parameters: {{ brokers: '{brokers or kafka()}' }} }}" if isinstance(target, Topic) else
           f"{{ uri: 'rabbitmq:default', parameters: {{ addresses: '{address()}', routingKey: {target.name} }} }}")
     program = start(outbox.bean, filled("relay.yaml", mode=mode, to=to))
     program.wait_until(lambda: outbox.number(f"SELECT count(to_regclass('{outbox.table}'))"), 0.2)
@@ -139,7 +139,7 @@ def outbox_to_kafka() -> Iterator[Race]:
         expected = theirs.sample()
         for _ in range(3):
             theirs.rate(250_000)
-        for mode, target in (("claim", 1.3), ("log", 2.5), ("cdc", 1.5)):
+        for mode, target in (("claim", 1.5), ("log", 2.5), ("cdc", 1.5)):
             ours = relay(drom, mode, Topic())
             with ours.program:
                 require_equal(f"outbox in mode {mode}", ours.sample(), expected)
@@ -151,9 +151,9 @@ def outbox_to_kafka() -> Iterator[Race]:
 
 def latency() -> Iterator[Race]:
     for mode in ("claim", "log", "cdc"):
-        ours, earlier = relay(drom, mode, Topic()), relay(release, mode, Topic())
+        ours, earlier = relay(drom, mode, Topic()), relay(partial(release, commit=OLDER_RELEASE), mode, Topic())
         with ours.program, earlier.program:
-            yield Race(f"commit to Kafka in mode {mode}, median ms", f"release {RELEASE}", 0.9, True).run(
+            yield Race(f"commit to Kafka in mode {mode}, median ms", f"release {OLDER_RELEASE}", 0.9, True).run(
                 partial(median_latency, ours), partial(median_latency, earlier))
 
 

@@ -96,8 +96,8 @@ class Queue:
 
 
 class Outbox(Postgres):
-    def __init__(self, table: str) -> None:
-        super().__init__()
+    def __init__(self, table: str, port: int = 0) -> None:
+        super().__init__(port)
         self.table = table
 
     def fill(self, count: int) -> None:

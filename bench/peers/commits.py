@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 
 import psycopg  # type: ignore[import-not-found]
-from programs import RELEASE, Program, drom, filled, free_port, new_file, release
+from programs import OLDER_RELEASE, RELEASE, Program, drom, filled, free_port, new_file, release
 from results import Race, require_equal
 from web import TURN, load, serve, wait_for_port
 
@@ -48,14 +48,15 @@ class Sqlite:
 
 
 class Postgres:
-    """A new database."""
+    """A new database. The program reaches it at `port`, if that is a proxy's."""
 
-    def __init__(self) -> None:
+    def __init__(self, port: int = 0) -> None:
         self.name = "peers_" + uuid.uuid4().hex[:8]
         with psycopg.connect(os.environ["DROM_TEST_POSTGRES"], autocommit=True) as server:
             server.execute(f"CREATE DATABASE {self.name}")
         self.url = os.environ["DROM_TEST_POSTGRES"].replace("dbname=postgres", f"dbname={self.name}")
-        self.bean = filled("database.yaml", type="postgres", place=f"url: {self.url}\n        poolSize: 10", id="BIGSERIAL")
+        url = re.sub(r"port=\d+", f"port={port}", self.url) if port else self.url
+        self.bean = filled("database.yaml", type="postgres", place=f"url: {url}", id="BIGSERIAL")
 
     def run(self, *statements: str) -> list[tuple[int]]:
         with psycopg.connect(self.url, autocommit=True) as db:
@@ -71,7 +72,7 @@ class Postgres:
         return float(re.findall(r"tps = ([\d.]+)", said)[0])
 
 
-Store = type[Sqlite] | type[Postgres]
+Store = Callable[[], Sqlite | Postgres]
 
 
 def started(start: Callable[..., Program], port: int, *files: Path) -> Program:
@@ -115,14 +116,14 @@ def orders(name: str, store: Store, target: float) -> Iterator[Race]:
         partial(order_rate, store), partial(bare_order_rate, store))
 
 
-def sagas(name: str, store: Store, target: float) -> Iterator[Race]:
-    yield Race(f"64 sagas at once on {name}, sagas/s", f"release {RELEASE}", target).run(
-        partial(saga_rate, drom, store), partial(saga_rate, release, store))
+def sagas(name: str, store: Store, target: float, commit: str) -> Iterator[Race]:
+    yield Race(f"64 sagas at once on {name}, sagas/s", f"release {commit}", target).run(
+        partial(saga_rate, drom, store), partial(saga_rate, partial(release, commit=commit), store))
 
 
 RACES: dict[str, Callable[[], Iterator[Race]]] = {
     "orders-sqlite": partial(orders, "SQLite", Sqlite, 2),
-    "orders-postgres": partial(orders, "PostgreSQL", Postgres, 1),
-    "sagas-sqlite": partial(sagas, "SQLite", Sqlite, 3),
-    "sagas-postgres": partial(sagas, "PostgreSQL", Postgres, 1.6),
+    "orders-postgres": partial(orders, "PostgreSQL", Postgres, 1.1),
+    "sagas-sqlite": partial(sagas, "SQLite", Sqlite, 3, OLDER_RELEASE),
+    "sagas-postgres": partial(sagas, "PostgreSQL", Postgres, 1.25, RELEASE),
 }

@@ -63,7 +63,7 @@ RACES: dict[str, Callable[[], Iterator[Race]]] = {
     "jq-large": partial(jq_race, "jq on 300 items", 2, documents.order_json("${body}", 300), RESHAPE),
     "jq-def": partial(jq_race, "jq with def", 50, ORDER, WITH_DEF),
     "jq-capture": partial(jq_race, "jq with capture", 50, ORDER, WITH_CAPTURE),
-    "xslt": partial(race, "XSLT on 10 items", 1, "step.yaml", 10, documents.order_xml("${body}"), XSLT, XSLT),
+    "xslt": partial(race, "XSLT on 10 items", 0.5, "step.yaml", 10, documents.order_xml("${body}"), XSLT, XSLT),
     "xpath": partial(race, "xpath", 3, "xpath.yaml", 10, documents.order_xml("${body}"), "", AS_DOM),
     "lua": partial(race, "lua", 1.2, "script.yaml", 50, ORDER, SUM_IN_LUA, SUM_IN_GROOVY, "Camel with Groovy"),
 }

@@ -9,12 +9,14 @@ from pathlib import Path
 
 import brokers
 import commits
+import distance
 import in_memory
+import libraries
 import watching
 import web
 from results import HEADER, Race, chart
 
-RACES = {**in_memory.RACES, **web.RACES, **commits.RACES, **brokers.RACES, **watching.RACES}
+RACES = {**in_memory.RACES, **libraries.RACES, **web.RACES, **commits.RACES, **brokers.RACES, **distance.RACES, **watching.RACES}
 
 
 def main() -> int:

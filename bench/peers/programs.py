@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Self
 
 HERE = Path(__file__).resolve().parent
-RELEASE = "e8cdae5"
+RELEASE, OLDER_RELEASE = "ac2d4bcd", "e8cdae5"
 SCRATCH = tempfile.TemporaryDirectory(prefix="drom-peers.")
 
 LOGGER = "org.slf4j:slf4j-simple:2.0.17"
@@ -106,8 +106,18 @@ def drom(*arguments: str | Path, variables: tuple[str, ...] = ()) -> Program:
     return Program(*(("env", *variables) if variables else ()), os.environ["DROM_PROGRAM"], "run", *arguments)
 
 
-def release(*arguments: str | Path) -> Program:
-    return Program(output_of(HERE / "release.sh", RELEASE), "run", *arguments)
+def beside_drom(name: str) -> Path:
+    return Path(os.environ["DROM_PROGRAM"]).with_name(name)
+
+
+def proxy(port: int, server_port: int, round_trip_ms: int) -> Program:
+    program = Program(beside_drom("drom_proxy"), str(port), str(server_port), str(round_trip_ms // 2))
+    program.wait_for_line("listening")
+    return program
+
+
+def release(*arguments: str | Path, commit: str = RELEASE) -> Program:
+    return Program(output_of(HERE / "release.sh", commit), "run", *arguments)
 
 
 def jdk(tool: str) -> str:

@@ -46,7 +46,7 @@ struct FaultProxy::State {
     tcp::socket& to;
     bool reply;
     asio::steady_timer timer;
-    std::array<char, 16 * 1024> data;
+    std::array<char, 256 * 1024> data;  // limits the bandwidth during a delay
     size_t begin = 0;
     size_t end = 0;
     std::string tail;  // of the previous piece, where a searched text may begin

@@ -1,0 +1,5 @@
+- route:
+    from:
+      uri: platform-http:/slow?concurrency=256
+      steps:
+        - delay: { constant: "20" }
