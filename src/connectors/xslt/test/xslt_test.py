@@ -122,7 +122,9 @@ class Xslt(unittest.TestCase):
         self.assertNotIn("8859", str(headers))
 
     def test_files_are_those_of_load_time(self):
-        (self.folder / "lib/codes.xml").write_text("<c>FR</c>")
+        codes = self.folder / "lib/codes.xml"
+        self.addCleanup(codes.write_text, codes.read_text())
+        codes.unlink()
         self.assertEqual(self.post("lookup"), b"DE-1.0")
 
     def test_a_message_reaches_no_file_and_no_server(self):
