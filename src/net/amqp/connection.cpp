@@ -30,6 +30,7 @@ using ErrorCode = boost::system::error_code;
 
 constexpr uint32_t kFrameBytesMax = 128 * 1024;
 constexpr size_t kReadBytes = 64 * 1024;
+constexpr milliseconds kDetachTime{2000};
 constexpr milliseconds kCloseTime{5000};
 
 EngineLink* user_of(pn_link_t* link) { return static_cast<EngineLink*>(pn_link_get_context(link)); }
@@ -113,6 +114,12 @@ class Driver final : public Connection,
     if (opened_ && !failure_) {
       const Counted awaited(awaited_answers());
       pump();
+      // RabbitMQ 3 answers a close at once, and drops the outcomes that its session has yet to read.
+      const Check detached = [this] {
+        return !pn_link_head(driver_.connection, PN_LOCAL_CLOSED | PN_REMOTE_ACTIVE);
+      };
+      const SteadyTime patience = clock_->steady() + kDetachTime;
+      co_await until(detached, patience);
       pn_connection_close(driver_.connection);
       flush();
       const Check never = [] { return false; };

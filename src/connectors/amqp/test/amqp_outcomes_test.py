@@ -144,6 +144,20 @@ class Outcomes(PeerCase):
             self.assertEqual(self.peer.outcomes[1], Described(ACCEPTED, []) if url else Described(MODIFIED, [True, True, None]))
             self.drom.kill()
 
+    def test_a_stop_closes_the_connection_only_after_the_answer_to_its_detach(self):
+        self.serve(peer := Answering("RabbitMQ"))
+        self.start(route(self.at("in"), {"log": "got"}))
+        self.until(peer.links)
+        connection, link, open_at_answer = peer.connections[0], peer.links()[0], []
+
+        def answer(detach=link.detach):
+            open_at_answer.append(connection in peer.connections)
+            detach()
+
+        link.detach = lambda: peer.loop.call_later(0.1, answer)
+        self.assertEqual(self.drom.terminate(), 0)
+        self.assertEqual(open_at_answer, [True])
+
     def test_rabbitmq_gets_an_expired_message_as_a_dead_letter_and_its_dead_letters_run(self):
         self.serve(Answering("RabbitMQ", version="4.3.0"))
         self.peer.waiting = [Message("first"), Message("brief", ttl=UInt(1)), Message("dead letter", ttl=UInt(1), expires=Timestamp(1))]
