@@ -4,7 +4,7 @@ import time
 import uuid
 
 from amqp_peer.case import GATE, PeerCase, main, route
-from amqp_peer.server import ACCEPTED, MODIFIED, REJECTED, RELEASED, Refusal, Server, error
+from amqp_peer.server import ACCEPTED, CLOSE, DETACH, MODIFIED, REJECTED, RELEASED, Refusal, Server, error
 from amqp_peer.wire import Byte, Described, Float, Message, Short, Symbol, Timestamp, UInt, ULong, encode
 
 
@@ -146,17 +146,20 @@ class Outcomes(PeerCase):
 
     def test_a_stop_closes_the_connection_only_after_the_answer_to_its_detach(self):
         self.serve(peer := Answering("RabbitMQ"))
+        peer.waiting = [Message("one")]
         self.start(route(self.at("in"), {"log": "got"}))
-        self.until(peer.links)
-        connection, link, open_at_answer = peer.connections[0], peer.links()[0], []
+        self.until(lambda: peer.outcomes)
+        connection, seen = peer.connections[0], []
 
-        def answer(detach=link.detach):
-            open_at_answer.append(connection in peer.connections)
-            detach()
+        def handle(channel, code, *rest, original=connection.handle):
+            seen.append(code)
+            original(channel, code, *rest)
 
-        link.detach = lambda: peer.loop.call_later(0.1, answer)
+        # As in RabbitMQ 3, a close passes the frames that wait for their session.
+        connection.handle = lambda *frame: handle(*frame) if frame[1] == CLOSE else peer.loop.call_later(0.1, handle, *frame)
         self.assertEqual(self.drom.terminate(), 0)
-        self.assertEqual(open_at_answer, [True])
+        peer.call(lambda: None)
+        self.assertIn(DETACH, seen[:seen.index(CLOSE)])
 
     def test_rabbitmq_gets_an_expired_message_as_a_dead_letter_and_its_dead_letters_run(self):
         self.serve(Answering("RabbitMQ", version="4.3.0"))
