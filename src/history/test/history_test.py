@@ -64,7 +64,7 @@ class Scenarios:
 
 
 class ServerScenarios(Scenarios):
-    lock = waiting = ""
+    lock = waiting = ""  # `waiting` leaves out the test's own LOCK, which can wait for a write
     bytes_type = "bytea"
 
     @contextlib.contextmanager
@@ -108,7 +108,7 @@ class Sqlite(Scenarios, unittest.TestCase):
 class Postgres(ServerScenarios, unittest.TestCase):
     kind = "postgres"
     lock = "BEGIN; LOCK TABLE drom_history_part;"
-    waiting = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"
+    waiting = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock' AND query NOT LIKE 'LOCK%'"
 
     def admin(self, statement):
         subprocess.run(["psql", "-XAtq", "-d", os.environ["DROM_TEST_POSTGRES"], "-c", statement],
@@ -137,7 +137,7 @@ class Postgres(ServerScenarios, unittest.TestCase):
 class Mysql(ServerScenarios, unittest.TestCase):
     kind, bytes_type = "mysql", "longblob"
     lock = "LOCK TABLES drom_history_part WRITE;"
-    waiting = "SELECT 1 FROM information_schema.processlist WHERE db = database() AND state LIKE 'Waiting for table%'"
+    waiting = "SELECT 1 FROM information_schema.processlist WHERE db = database() AND state LIKE 'Waiting for table%' AND info NOT LIKE 'LOCK%'"
 
     def create_user(self, user):
         name = self.cluster.sql("SELECT database()")[0][0]
