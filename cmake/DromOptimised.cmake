@@ -1,7 +1,7 @@
 # Simulations and fuzzers execute a few files billions of times, and the library of the test build is not optimised.
 # Such a program links optimised copies of those files before the library. A file is worth it only if the run
-# saves more than the second or two that it takes to compile.
-if(CMAKE_BUILD_TYPE STREQUAL Debug AND NOT DROM_SANITIZE)
+# saves more than the second or two that it takes to compile. Under a sanitizer the copies are instrumented like the rest.
+if(CMAKE_BUILD_TYPE STREQUAL Debug AND NOT DROM_FUZZ)
   set(DROM_OPTIMISED_COPIES ON)
 endif()
 
@@ -16,7 +16,7 @@ function(drom_optimised name)
   drom_unity(${name})
   target_link_libraries(${name} PRIVATE drom_options GTest::gtest)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-  target_compile_options(${name} PRIVATE -O1 -g0)
+  target_compile_options(${name} PRIVATE -O1)
   foreach(program ${arg_FOR})
     target_sources(${program} PRIVATE $<TARGET_OBJECTS:${name}>)
     target_link_options(${program} PRIVATE -Wl,--allow-multiple-definition)  # the first one counts

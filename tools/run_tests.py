@@ -106,7 +106,8 @@ def main() -> int:
     parser.add_argument("--tests", default="", help="regular expression of ctest names")
     parser.add_argument("--cases", help="GoogleTest filter")
     parser.add_argument("--quick", action="store_true", help="only unit and text tests, without servers; build quick_tests for it")
-    parser.add_argument("--sanitized", action="store_true", help="the tests for a sanitizer build; a report of any process is a failure")
+    parser.add_argument("--sanitized", nargs="?", const="all", choices=("all", "units", "program"),
+                        help="the tests for a sanitizer build, or one half of them; a report of any process is a failure")
     parser.add_argument("--write-costs", action="store_true", help="record the times of the tests that pass")
     parser.add_argument("--costs", type=Path, default=schedule.ROOT / "tests/costs.tsv")
     parser.add_argument("--rules", type=Path, default=schedule.ROOT / "tests/schedule.toml")
@@ -123,7 +124,7 @@ def main() -> int:
                 if any(re.search(args.tests, name) for name in (test.name, test.whole))
                 and (args.tests or not schedule.matches(test, rules.get("on_request", [])))
                 and (not args.quick or schedule.is_quick(test, rules))
-                and (not args.sanitized or schedule.is_sanitized(test, rules))]
+                and (not args.sanitized or schedule.is_sanitized(test, rules, args.sanitized))]
 
     reports = args.build.resolve() / "test-results"
     shutil.rmtree(reports, ignore_errors=True)

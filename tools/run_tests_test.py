@@ -175,6 +175,10 @@ parts.cut = { one = { arguments = "good" }, two = { arguments = "bad" } }
         self.assertEqual(lines[0], "1 passed, 1 failed")
         self.assertRegex(lines[1], r"^failed: sanitizer report .*/sanitizer\.7$")
 
+    def test_the_halves_of_a_sanitized_run_share_its_tests(self):
+        self.assertEqual(self.run_tests("--sanitized=units", "--tests", "hides|fuzz")[0], ["1 passed, 0 failed"])
+        self.assertEqual(self.run_tests("--sanitized=program", "--tests", "hides|fuzz")[0][0], "1 passed, 1 failed")
+
     def test_quick_runs_unit_tests_and_only_counts_what_is_skipped(self):
         self.assertEqual(self.run_tests("--quick")[0], ["2 passed, 0 failed, 1 skipped"])
 

@@ -76,8 +76,10 @@ def is_quick(test: Test, rules: Rules) -> bool:
     return wanted and not test.servers and not matches(test, rules["quick"]["except"])
 
 
-def is_sanitized(test: Test, rules: Rules) -> bool:
-    return "unit" in test.properties.get("LABELS", []) or matches(test, rules["sanitized"]["also"])
+def is_sanitized(test: Test, rules: Rules, half: str) -> bool:
+    if "unit" in test.properties.get("LABELS", []):
+        return half != "program"
+    return half != "units" and matches(test, rules["sanitized"]["also"])
 
 
 def slots(cores: int) -> int:
