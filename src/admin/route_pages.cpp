@@ -65,13 +65,14 @@ Value route_json(Engine& engine, const StepPlace& place, RouteStatus status,
 
 // Each shard has an equal share of a limit, so the first one speaks for all.
 List limits_json(Engine& engine, const Presenter& show) {
-  std::vector<ReachedLimit> reached = LimitBoard::of(engine.context().io()).reached();
-  std::ranges::stable_partition(reached, &ReachedLimit::is_pool);
+  const std::vector<ReachedLimit> reached = LimitBoard::of(engine.context().io()).reached();
   List out;
-  for (const ReachedLimit& one : reached)
-    out.push_back(json({{"subject", show.text(one.subject)},
-                        {"option", one.option},
-                        {"size", json_count(one.size)}}));
+  for (const bool pools : {true, false})
+    for (const ReachedLimit& one : reached)
+      if (one.is_pool == pools)
+        out.push_back(json({{"subject", show.text(one.subject)},
+                            {"option", one.option},
+                            {"size", json_count(one.size)}}));
   return out;
 }
 

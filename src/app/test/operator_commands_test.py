@@ -250,14 +250,21 @@ class BesideAProcess(Operator):
         self.assertIn("-> drom trace 7\n", self.drom("status", "--max-age", "1ms", code=2))
 
     def test_status_names_the_option_that_limits_a_backlog_and_does_not_call_it_a_fault(self):
-        window = "route send: raise concurrentConsumers (4 are in use)"
+        window = "route send: raise concurrentConsumers (now 4)"
         process = self.start("-D", "connections=2", routes=BACKLOG)
-        pool = f"calls to 127.0.0.1:{self.port}: raise connectionsPerRoute (2 are in use)"
+        pool = f"calls to 127.0.0.1:{self.port}: raise connectionsPerRoute (now 2)"
         self.until(lambda: self.objects("status")[0]["limitedBy"] == [pool, window])
         process.kill()
         process.wait()
         self.start("-D", "connections=20", routes=BACKLOG)
         self.until(lambda: self.drom("status").endswith(f"since its start.\nLimited by {window}\n"))
+
+    def test_status_names_the_pool_of_a_data_source(self):
+        if "DROM_TEST_POSTGRES" not in os.environ:
+            self.skipTest("no PostgreSQL")
+        bean = f'- beans: [{{ name: db, type: drom.postgres, properties: {{ url: "{os.environ["DROM_TEST_POSTGRES"]}", poolSize: 2 }} }}]'
+        self.start(routes=re.sub('to: "http://.*"', 'transacted: { steps: [to: "sql:SELECT pg_sleep(0.2)"] }', BACKLOG) + bean)
+        self.until(lambda: "data source db: raise poolSize (now 2)" in self.objects("status")[0]["limitedBy"])
 
     def test_of_several_processes_a_change_needs_one(self):
         first, second = (self.start(routes=IDLE, place=place) for place in ("a", "b"))

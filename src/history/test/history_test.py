@@ -137,7 +137,8 @@ class Postgres(ServerScenarios, unittest.TestCase):
 class Mysql(ServerScenarios, unittest.TestCase):
     kind, bytes_type = "mysql", "longblob"
     lock = "LOCK TABLES drom_history_part WRITE;"
-    waiting = "SELECT 1 FROM information_schema.processlist WHERE db = database() AND state LIKE 'Waiting for table%' AND info NOT LIKE 'LOCK%'"
+    waiting = ("SELECT 1 FROM information_schema.processlist WHERE db = database() AND state LIKE 'Waiting for table%' "
+               "AND info NOT LIKE 'LOCK%'")
 
     def create_user(self, user):
         name = self.cluster.sql("SELECT database()")[0][0]

@@ -8,6 +8,7 @@ import tempfile
 import unittest
 import urllib.parse
 
+import durable_nodes
 import sqlserver
 from topology import PATIENCE_S, Engine, Node, require, until
 
@@ -93,6 +94,33 @@ class Pooled(Shared, unittest.TestCase):
 
 class Postgres(Pooled):
     variable = "DROM_TEST_POSTGRES"
+
+    def test_an_overloaded_pool_keeps_the_transactions_of_a_split_apart(self):
+        """Every fifth part fails in its second statement. Parts of 300 kB overfill the buffers of a pipeline."""
+        with durable_nodes.Cluster(sys.argv[1], "postgres", """
+- errorHandler: { deadLetterChannel: { deadLetterUri: "sql:INSERT INTO dead VALUES (:#${header.n})" } }
+- from:
+    uri: timer:once?repeatCount=1&delay=0
+    steps:
+      - to: sql:SELECT n, repeat('x', 300000) AS text FROM generate_series(1, 100) AS n
+      - split:
+          simple: "${body}"
+          parallelProcessing: true
+          steps:
+            - setHeader: { name: n, simple: "${body[n]}" }
+            - transacted:
+                steps:
+                  - to: "sql:INSERT INTO parts VALUES (:#n, :#text) RETURNING text?noop=true"
+                  - to: "sql:SELECT 1 / (:#n % 5)"
+""") as cluster:
+            cluster.sql("CREATE TABLE parts (n int, text text); CREATE TABLE dead (n int)")
+            routes = cluster.folder / "routes.yaml"
+            routes.write_text(routes.read_text().replace("properties: {", "properties: {poolSize: 2, "))
+            durable_nodes.Node(cluster)
+            cluster.until(lambda: cluster.count("parts") + cluster.count("dead") >= 100, "all parts")
+            self.assertEqual(cluster.sql("SELECT n FROM parts WHERE length(text) = 300000 ORDER BY n"),
+                             [[str(n)] for n in range(100) if n % 5])
+            self.assertEqual(cluster.sql("SELECT n FROM dead ORDER BY n"), [[str(n)] for n in range(5, 101, 5)])
 
     def test_a_missing_index_of_a_large_outbox_is_built_beside_its_writers(self):
         init, insert = ("outbox", "init", "--name", "orders", "--apply"), "INSERT INTO outbox_orders (payload) SELECT 'a'"

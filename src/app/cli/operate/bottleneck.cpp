@@ -19,7 +19,7 @@ std::vector<std::string> find_bottlenecks(Client& client, const Answer& routes) 
   for (int taken = 1;; ++taken) {
     for (const Answer& limit : last["limits"].items()) {
       const std::string advice = limit["subject"].text() + ": raise " + limit["option"].text() +
-                                 " (" + limit["size"].text() + " are in use)";
+                                 " (now " + limit["size"].text() + ")";
       auto known = std::ranges::find(seen, advice, [](const auto& one) { return one.first; });
       if (known == seen.end()) known = seen.emplace(known, advice, 0);
       ++known->second;

@@ -1,4 +1,5 @@
 """Stylesheets behind an HTTP route, and those that do not load. Argument: the program `drom`."""
+import concurrent.futures
 import os
 import select
 import socket
@@ -165,6 +166,14 @@ class Xslt(unittest.TestCase):
         notes = subprocess.run([PROGRAM, "validate", "--verbose", self.folder / "routes.yaml"], capture_output=True, text=True,
                                timeout=60, check=False)
         self.assertEqual((notes.stdout + notes.stderr).count("xslt runs in a child"), 3)  # param, lookup, asks
+
+    def test_two_threads_run_one_sheet_at_once(self):
+        service = Service([PROGRAM, "run", str(self.folder / "routes.yaml"), "--threads", "2", "-D", "drom.http.host=127.0.0.1", "-D",
+                           "drom.http.port={{port}}"], self.enterContext(tempfile.TemporaryDirectory()))
+        self.addCleanup(service.terminate)
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            answers = pool.map(lambda n: service.request("POST", "/sorted", f'<a><b n="0"/><b n="{n}"/></a>')[2].decode(), range(1, 200))
+            self.assertEqual(list(answers), [f"{n},0," for n in range(1, 200)])
 
 
 if __name__ == "__main__":
