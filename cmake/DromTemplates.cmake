@@ -3,6 +3,7 @@ block()
   set(arrays)
   set(entries)
   foreach(row
+      "relay|relay|only the relay, for the database of an application that you have"
       "outbox|quickstart|an HTTP API that stores orders with their events, a relay, and an inbox"
       "webhooks|webhooks|signed webhooks from an outbox, and a receiver that verifies them"
       "customer-webhooks|customer_webhooks|webhooks to endpoints that customers manage on a page"
@@ -15,10 +16,19 @@ block()
     # Not the folders: they are what a run or a build has left there.
     file(GLOB files LIST_DIRECTORIES false RELATIVE ${folder} CONFIGURE_DEPENDS ${folder}/*)
     list(FILTER files INCLUDE REGEX "\\.(yaml|json|properties|md|txt|cpp|hpp|sh|clangd)$")
+    if(name STREQUAL relay)
+      set(frameworks ${PROJECT_SOURCE_DIR}/examples/frameworks)
+      file(GLOB_RECURSE parts RELATIVE ${frameworks} CONFIGURE_DEPENDS ${frameworks}/*)
+      list(FILTER parts INCLUDE REGEX "outbox.*\\.(py|ts|go|java|prisma|sql)$")
+      list(FILTER parts EXCLUDE REGEX "/(node_modules|target|\\.[^/]+)/")
+      list(TRANSFORM parts PREPEND ../frameworks/)
+      list(APPEND files ${parts} ../../src/app/cli/relay_choices.yaml)
+    endif()
     string(APPEND arrays "constexpr TemplateFile k_${example}[] = {\n")
     foreach(file ${files})
       set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${folder}/${file})
       file(READ ${folder}/${file} text)
+      string(REGEX REPLACE "^../frameworks/|.*/cli/" "" file ${file})
       string(APPEND arrays "{\"${file}\", R\"template(${text})template\"},\n")
     endforeach()
     string(APPEND arrays "};\n")

@@ -62,9 +62,12 @@ void add_tables_check(BuildContext& context, sql::Database& database,
                       const std::vector<Table>& tables, bool create, const std::string& command,
                       std::string subject, const Location& where) {
   const std::string cure = "set createTable=true, or create it with `" + command + "`";
-  std::vector<sql::TableNeed> needs = {{"drom_lease", create, cure}};
+  std::vector<sql::TableNeed> needs = {sql::lease_need(database)};
+  needs[0].creates = create;
+  needs[0].cure = cure;
   for (const Table& table : tables) {
     needs.push_back({table.name, create, cure});
+    needs.back().ddl = table_ddl(sql::Syntax::of(database.dialect()), table);
     for (const std::string& column : table.columns)
       needs.back().columns.push_back(column.substr(0, column.find(' ')));
   }

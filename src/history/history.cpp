@@ -74,7 +74,9 @@ void prepare(Engine& engine) {
   sql::Driver* const database = settings.is_on() ? history_database(settings, home) : nullptr;
   if (!database || !home.will_start() || home.diagnostics().has_errors()) return;
   sql::add_table_check(home, *database, "history", Location(),
-                       {{.name = "drom_history", .rights = {"SELECT", "INSERT", "DELETE"}},
+                       {{.name = "drom_history",
+                         .rights = {"SELECT", "INSERT", "DELETE"},
+                         .ddl = tables_ddl(database->dialect())},
                         {.name = "drom_history_key", .rights = {"SELECT", "INSERT", "DELETE"}},
                         {kPartTable}});
   const auto writer = std::make_shared<Writer>(*database, settings.limits, home.shard());

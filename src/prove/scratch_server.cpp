@@ -63,7 +63,6 @@ Result<void> on_server(const std::string& url, const std::vector<std::string>& s
 }  // namespace
 
 std::string_view kind_of_url(std::string_view url) {
-  if (url.starts_with("jdbc:")) url.remove_prefix(5);
   const std::optional<sql::Dialect> dialect = sql::dialect_of_url(url);
   return dialect ? to_string(*dialect) : "";
 }

@@ -178,9 +178,9 @@ ConfigSpec jdbc_spec() {
   spec.name = "drom.jdbc";
   spec.title = "Data source with a JDBC url";
   spec.doc =
-      "A data source as Java programs declare it: the url picks SQLite, PostgreSQL, "
-      "MariaDB and MySQL, or SQL Server. Use it to keep the bean of a Camel route file; new files say "
-      "drom.sqlite, drom.postgres, drom.mysql or drom.sqlserver.";
+      "A data source whose url picks SQLite, PostgreSQL, MariaDB and MySQL, or SQL Server. The url "
+      "is that of JDBC, or as SQLAlchemy, Django and Prisma write it. Use it for an application's "
+      "DATABASE_URL, or to keep the bean of a Camel route file.";
   spec.options = {
       {.name = "jdbcUrl",
        .doc = "The url, as HikariCP calls it.",
@@ -191,6 +191,7 @@ ConfigSpec jdbc_spec() {
       {.name = "username", .doc = "The database user (not SQLite)."},
       {.name = "password", .doc = "The password of the user (not SQLite).", .secret = true},
       {.name = "driverClassName", .doc = "The Java driver; the url alone decides here."},
+      store_schema_option(),
   };
   for (auto part : {server_source_options(), server_bean_options(), common_bean_options()})
     for (OptionSpec& option : part) spec.options.push_back(std::move(option));
@@ -222,35 +223,35 @@ std::string url_of_parts(const std::string& scheme, const Config& config) {
 
 Result<std::shared_ptr<Database>> make_jdbc(const std::string& name, const std::string& url,
                                             const Config& config, BuildContext& context) {
-  const std::string_view sqlite = "jdbc:sqlite:";
+  const std::optional<Dialect> server = dialect_of_url(url);
+  const auto is_of = [&](const char* kind) { return server && to_string(*server) == kind; };
+  if (config.has("storeSchema") && !is_of("postgres"))
+    return Error(ErrorKind::config, "storeSchema needs PostgreSQL",
+                 "remove it, and let your migration tool ignore the tables drom_*");
   [[maybe_unused]] const credentials::LoginOptions names{
       .user = config.has("username") ? "username" : "user",
       .url = config.has("jdbcUrl") ? "jdbcUrl" : "url"};
-  if (url.starts_with(sqlite)) {
+  if (const std::optional<std::string> file = file_of_url(url)) {
     if (config.has(credentials::kOption))
       return Error(ErrorKind::config, "SQLite has no login", "leave credentialsProvider out");
     if (Result<void> loaded = load_libraries("sqlite"); !loaded) return loaded.error();
-    SqliteOptions options = common_options(name, url.substr(sqlite.size()), config, context);
+    SqliteOptions options = common_options(name, *file, config, context);
     return make_sqlite(std::move(options), context.io(), context.clock(), context.log());
   }
 #ifdef DROM_POSTGRES
-  const std::string_view jdbc = "jdbc:";
-  if (url.starts_with("jdbc:postgresql:")) {
+  if (is_of("postgres")) {
     std::vector<std::pair<std::string, std::string>> keywords;
     for (const char* user : {"user", "username"})
       if (config.has(user)) keywords.emplace_back("user", config.text(user));
     if (config.has("password")) keywords.emplace_back("password", config.text("password"));
-    return make_postgres_from(name, url.substr(jdbc.size()), std::move(keywords), names, config,
-                              context);
+    return make_postgres_from(name, url, std::move(keywords), names, config, context);
   }
 #endif
 #ifdef DROM_MYSQL
-  if (url.starts_with("jdbc:mysql:") || url.starts_with("jdbc:mariadb:"))
-    return make_mysql_from(name, url, names, config, context);
+  if (is_of("mysql")) return make_mysql_from(name, url, names, config, context);
 #endif
 #ifdef DROM_SQLSERVER
-  if (url.starts_with("jdbc:sqlserver:"))
-    return make_sqlserver_from(name, url, names, config, context);
+  if (is_of("sqlserver")) return make_sqlserver_from(name, url, names, config, context);
 #endif
   // The url may hold a password, so it is not repeated here.
   return Error(ErrorKind::config, "the url of data source '" + name + "' names no known database",
@@ -337,6 +338,14 @@ void add_server_options(ConfigSpec& spec, const ServerBean& bean) {
   spec.example = "- beans:\n    - name: orders\n      type: " + spec.name +
                  "\n      properties:\n        url: " + bean.url_example +
                  "\n        password: \"" + bean.password_example + "\"\n";
+}
+
+OptionSpec store_schema_option() {
+  return {.name = "storeSchema",
+          .doc =
+              "PostgreSQL: a schema for the tables that only Dromedary uses, where the "
+              "application's migration tool does not see them.",
+          .example = "drom"};
 }
 
 void read_server_options(const std::string& name, const Config& config, BuildContext& context,

@@ -26,12 +26,14 @@ void read_server_options(const std::string& name, const Config& config, BuildCon
 void bind_database(const std::string& name, std::shared_ptr<Database> database,
                    const Config& config, BuildContext& context);
 
+OptionSpec store_schema_option();
+
 BeanInfo sqlite_bean();
 BeanInfo jdbc_bean();
 
 #ifdef DROM_POSTGRES
 BeanInfo postgres_bean();
-// `url` is a libpq URI or conninfo text, may be empty; `keywords` are libpq's and win over it.
+// `url` is a URL or conninfo text, may be empty; `keywords` are libpq's and win over it.
 // Reads the common and the server options of `config`.
 Result<std::shared_ptr<Database>> make_postgres_from(
     const std::string& name, const std::string& url,

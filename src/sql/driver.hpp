@@ -83,7 +83,10 @@ class Driver : public Database {
   // Takes no connection before the first statement.
   Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level);
   virtual boost::asio::execution_context& shard() const = 0;
-  virtual bool behind_pooler() const { return false; }  // known after open()
+  virtual bool behind_pooler() const { return false; }     // known after open()
+  virtual std::string store_schema() const { return {}; }  // see schemas.hpp; final after open()
+  // Another database of the server, with one connection and not yet open. Null if there is none.
+  virtual std::shared_ptr<Database> sibling(const std::string& /*database*/) const { return {}; }
   // Before open(), if several shards use the data source: each takes a part of the pool.
   virtual void take_share(const Seat& /*seat*/, ShardShare /*share*/) {}
 

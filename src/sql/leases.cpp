@@ -170,6 +170,20 @@ async<Result<std::vector<Rows>>> Leases::run(std::vector<Command> commands) {
   co_return out;
 }
 
+async<Result<void>> prepare_leases(Database& database, bool create) {
+  Result<bool> exists = co_await table_exists(database, "drom_lease");
+  if (!exists) co_return exists.error();
+  if (*exists) co_return Result<void>();
+  if (!create)
+    co_return Error(ErrorKind::config, "table drom_lease does not exist",
+                    "set createTable=true, or create it with `drom outbox init`");
+  const Result<void> created =
+      co_await database.script(Syntax::of(database.dialect()).stores.lease_table());
+  if (created) co_return created;
+  exists = co_await table_exists(database, "drom_lease");  // another process may have been faster
+  co_return exists && *exists ? Result<void>() : created;
+}
+
 async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database) {
   const Result<bool> exists = co_await table_exists(database, "drom_lease");
   if (!exists) co_return exists.error();

@@ -72,6 +72,9 @@ class Leases {
   std::optional<int64_t> kept_;  // by a step back that the caller has not been told of
 };
 
+// Checks that the table exists; with `create`, it makes it. Safe in several processes at once.
+async<Result<void>> prepare_leases(Database& database, bool create);
+
 struct LeaseHolder {
   std::string resource;
   std::string process;  // PID@HOST; the owner's id for a release before 0.2.0

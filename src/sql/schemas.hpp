@@ -1,5 +1,5 @@
-// Finds our tables in all schemas of a database server, and reaches those that its sessions do not see.
-// For the commands of operators. Event loop thread only.
+// Finds our tables in all schemas of a database server, reaches those that its sessions do not see,
+// and keeps them out of the application's schema. Event loop thread only.
 #pragma once
 
 #include <map>
@@ -18,5 +18,16 @@ async<Result<SchemaTables>> own_tables(Database& database);
 // PostgreSQL: `database` with `schema` first on the search path, under the name `@schema`. It
 // borrows the sessions of `database`, which outlives it.
 std::shared_ptr<Database> in_schema(Database& database, const std::string& schema);
+// The same with a statement that makes settings for each transaction.
+std::shared_ptr<Database> with_settings(Database& database, std::string settings);
+
+// The store schema of PostgreSQL has the tables that only we use, and ends the search path. Its
+// comment is this and the application's schema, so that programs find it without an option.
+inline constexpr std::string_view kStoreMark = "Dromedary: tables for schema ";
+std::string store_schema_ddl(const std::string& schema);
+// `table` with the store schema, if the data source has one and the name has none.
+std::string in_store_schema(const Database& database, const std::string& table);
+// A script of ours, with `schema` before each table `drom_*` that it creates, indexes or fills.
+std::string place_stores(std::string_view script, const std::string& schema);
 
 }  // namespace drom::sql

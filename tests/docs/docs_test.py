@@ -2,13 +2,12 @@
 
 Each YAML example of README.md and the guides is a file (pages.py says how) that passes `drom validate` without a warning, and does
 what its test in tests/docs/PAGE/ says. One without a test is started and stopped, unless it needs somebody outside. Commands are run
-in the folder of these files, code in SQL and Python on real databases, the program of docs/guide/cpp.md by tests/install."""
+in the folder of these files, code in SQL on real databases, the program of docs/guide/cpp.md by tests/install."""
 import json
 import os
 import re
 import shutil
 import socket
-import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -208,18 +207,6 @@ class Docs(unittest.TestCase):
         with serving(PROGRAM, "run", self.shown / "prices.yaml") as url:
             converse(self, page, url)
 
-    def test_the_python_insert_of_the_outbox_contract(self):
-        code = blocks(ROOT / "docs/guide/outbox-contract.md", "python")[0]
-        with tempfile.TemporaryDirectory() as folder:
-            database = os.path.join(folder, "shop.db")
-            made = drom("outbox", "init", "--name", "orders", "--url", database, "--apply")
-            self.assertEqual(made.returncode, 0, made.stderr)
-            with sqlite3.connect(database) as db:
-                db.execute(ORDERS)
-            ran = subprocess.run([sys.executable, "-c", code], cwd=folder, capture_output=True, text=True)
-            self.assertEqual(ran.returncode, 0, ran.stderr)
-            self.assert_one_due("--url", database)
-
     def test_doc_write_replaces_reference_pages_and_nothing_else(self):
         with tempfile.TemporaryDirectory() as folder:
             pages, mine = Path(folder) / "pages", Path(folder) / "mine"
@@ -260,9 +247,9 @@ class Docs(unittest.TestCase):
             psql("DROP DATABASE drom_docs WITH (FORCE)", server)
 
     def test_the_psql_insert_of_the_outbox_contract(self):
-        code = blocks(ROOT / "docs/guide/outbox-contract.md", "sql")[0]
+        code = "".join(blocks(ROOT / "docs/guide/outbox-contract.md", "sql"))
         with self.postgres() as (conninfo, psql):
-            self.assertEqual(psql(ORDERS + ";").returncode, 0)
+            self.assertEqual(psql(ORDERS + "; CREATE TABLE shipments (order_id int)").returncode, 0)
             made = drom("outbox", "init", "--name", "orders", "--url", conninfo, "--apply")
             self.assertEqual(made.returncode, 0, made.stderr)
             ran = psql(code)
@@ -303,7 +290,7 @@ class Docs(unittest.TestCase):
         with self.mariadb() as (url, client):
             self.succeeds(client(ORDERS))
             self.succeeds(drom("outbox", "init", "--apply", "--name", "orders", "--url", url))
-            self.succeeds(client(blocks(ROOT / "docs/guide/outbox-contract.md", "mysql")[0]))
+            self.succeeds(client(blocks(ROOT / "docs/guide/outbox-contract.md", "sql")[0].replace("(key", "(`key`")))
             self.assert_one_due("--url", url)
 
     def test_the_grants_for_postgres(self):

@@ -78,6 +78,7 @@ int read_inputs(const FileOptions& options, Inputs& out);
 void add_run(CLI::App& app, int& exit_code);
 void add_init(CLI::App& app, int& exit_code);
 void add_doctor(CLI::App& app, int& exit_code);
+void add_ddl(CLI::App& app, int& exit_code);
 void add_validate(CLI::App& app, int& exit_code);
 void add_test(CLI::App& app, int& exit_code);
 void add_prove(CLI::App& app, int& exit_code);

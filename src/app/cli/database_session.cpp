@@ -52,7 +52,8 @@ async<> DatabaseSession::watched(async<> work) {
   }
 }
 
-int build_with_database(App& app, const std::string& url, bool create) {
+int build_with_database(App& app, const std::string& place, bool create) {
+  const std::string url = sql::file_of_url(place).value_or(place);
   const sql::Dialect dialect = sql::dialect_of_place(url);
   const bool file = sql::Syntax::of(dialect).embedded;
   if (file && !create && !std::filesystem::exists(url)) {

@@ -4,6 +4,7 @@
 
 #include "app/cli/common.hpp"
 #include "app/cli/project_templates.hpp"
+#include "app/cli/relay_project.hpp"
 #include "base/text.hpp"
 #include "dsl/schema.hpp"
 
@@ -17,7 +18,10 @@ constexpr std::string_view kSchemaOfExamples = "../../docs/reference/routes.sche
 constexpr const char* kSchemaFile = "drom.schema.json";
 constexpr const char* kIgnoreFile = ".gitignore";
 
-using ProjectFiles = std::map<std::string, std::string>;
+struct InitOptions {
+  std::string name, folder;
+  RelayChoices choices;
+};
 
 std::string template_list() {
   std::string out;
@@ -29,17 +33,29 @@ std::string template_list() {
 
 ProjectFiles files_of(const ProjectTemplate& chosen) {
   ProjectFiles out;
-  for (const TemplateFile& file : chosen.files) {
-    std::string& text = out[std::string(file.name)] = file.text;
+  for (const TemplateFile& file : chosen.files) out[std::string(file.name)] = file.text;
+  return out;
+}
+
+void add_editor_schema(ProjectFiles& files) {
+  for (auto& [name, text] : files) {
     const size_t at = text.find(kSchemaOfExamples);
     if (at == std::string::npos) continue;
     text.replace(at, kSchemaOfExamples.size(), kSchemaFile);
-    if (out.contains(kSchemaFile)) continue;
+    if (files.contains(kSchemaFile)) continue;
     Registry registry;
     register_builtin(registry);
-    out[kSchemaFile] = route_file_schema(registry);
+    files[kSchemaFile] = route_file_schema(registry);
   }
-  return out;
+}
+
+Result<ProjectFiles> project_of(const ProjectTemplate& chosen, const RelayChoices& choices) {
+  ProjectFiles files = files_of(chosen);
+  if (has_choices(files)) return fit_relay(files, choices);
+  for (const auto& [option, value] : choices)
+    if (!value.empty())
+      return Error(ErrorKind::config, "only the template relay has --" + option, "leave it out");
+  return files;
 }
 
 int refuse_project(const std::string& what, const char* hint) {
@@ -74,16 +90,22 @@ int write_project(ProjectFiles& files, const fs::path& folder) {
     return refuse_project("cannot create '" + folder.string() + "': " + ec.message(), other_folder);
   std::vector<fs::path> written;
   for (const auto& [name, text] : files) {
+    fs::path above = folder;
+    for (const fs::path& part : fs::path(name).parent_path()) {
+      above /= part;
+      if (fs::create_directory(above, ec)) written.push_back(above);
+    }
     if (write_new(folder / name, text, written)) continue;
     const std::error_code why(errno, std::generic_category());
-    for (const fs::path& path : written) fs::remove(path, ec);
+    for (; !written.empty(); written.pop_back()) fs::remove(written.back(), ec);
     return refuse_project("cannot write '" + (folder / name).string() + "': " + why.message(),
                           other_folder);
   }
   return kOk;
 }
 
-int init_project(const std::string& name, const std::string& folder) {
+int init_project(const InitOptions& options) {
+  const std::string &name = options.name, &folder = options.folder;
   const std::span<const ProjectTemplate> all = project_templates();
   const auto chosen = std::ranges::find(all, name, &ProjectTemplate::name);
   if (chosen == all.end() || folder.empty()) {
@@ -94,7 +116,14 @@ int init_project(const std::string& name, const std::string& folder) {
                  what.c_str(), template_list().c_str());
     return kUsage;
   }
-  ProjectFiles files = files_of(*chosen);
+  Result<ProjectFiles> project = project_of(*chosen, options.choices);
+  if (!project) {
+    std::fprintf(stderr, "error: %s\nhint: %s\n", project.error().what.c_str(),
+                 project.error().hint.c_str());
+    return kUsage;
+  }
+  ProjectFiles& files = *project;
+  add_editor_schema(files);
   if (const int failed = write_project(files, folder); failed != kOk) return failed;
   for (const auto& [file, text] : files)
     std::printf("wrote %s\n", (fs::path(folder) / file).c_str());
@@ -109,16 +138,29 @@ int init_project(const std::string& name, const std::string& folder) {
 
 void add_init(CLI::App& app, int& exit_code) {
   auto* verb = app.add_subcommand("init", "Writes a new project that runs at once, with its test");
-  auto given = std::make_shared<std::pair<std::string, std::string>>();
-  verb->add_option("template", given->first, "One of those below")->type_name("TEMPLATE");
-  verb->add_option("folder", given->second, "Created if it is missing; no file in it is replaced")
+  auto given = std::make_shared<InitOptions>();
+  verb->add_option("template", given->name, "One of those below")->type_name("TEMPLATE");
+  verb->add_option("folder", given->folder, "Created if it is missing; no file in it is replaced")
       ->type_name("DIR");
-  verb->footer("Templates:\n" + template_list() +
-               "\nExamples:\n"
-               "  drom init outbox orders\n"
-               "  drom init saga .\n\n"
-               "Exit codes: 0 written, 64 wrong call, 73 nothing was written.");
-  verb->callback([given, &exit_code] { exit_code = init_project(given->first, given->second); });
+  for (const std::string option : {"database", "target", "framework"})
+    verb->add_option("--" + option, given->choices[option], "For the template relay; see below")
+        ->type_name("NAME");
+  verb->footer([given] {
+    std::string choices;
+    for (const ProjectTemplate& one : project_templates())
+      if (const ProjectFiles files = files_of(one); has_choices(files))
+        for (const auto& [option, value] : given->choices)
+          choices += "  --" + option + std::string(17 - option.size(), ' ') +
+                     relay_choices(files, option) + "\n";
+    return "Templates:\n" + template_list() + "\nChoices for relay, the default first:\n" +
+           choices +
+           "\nExamples:\n"
+           "  drom init relay relay --framework django --target kafka\n"
+           "  drom init outbox orders\n"
+           "  drom init saga .\n\n"
+           "Exit codes: 0 written, 64 wrong call, 73 nothing was written.";
+  });
+  verb->callback([given, &exit_code] { exit_code = init_project(*given); });
 }
 
 }  // namespace drom::cli

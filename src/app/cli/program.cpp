@@ -53,7 +53,7 @@ void group_by_task(CLI::App& app) {
   for (const auto& [task, names] :
        {std::pair{"Write routes", Names{"init", "validate", "eval", "doc", "schema"}},
         {"Test them", {"test", "prove"}},
-        {"Run them", {"run", "doctor", "version"}},
+        {"Run them", {"run", "doctor", "ddl", "version"}},
         {"See what happens", {"console", "health", "ps", "status", "top", "trace"}},
         {"Repair what is stuck",
          {"dlq", "breaker", "outbox", "saga", "groups", "timers", "webhooks"}}})
@@ -88,6 +88,7 @@ int run_program(int argc, char** argv) {
   add_prove(app, exit_code);
   add_run(app, exit_code);
   add_doctor(app, exit_code);
+  add_ddl(app, exit_code);
   add_console(app, exit_code);
   add_breaker(app, exit_code);
   add_groups(app, exit_code);

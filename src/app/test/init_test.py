@@ -36,7 +36,7 @@ class Case(unittest.TestCase):
 
 class Init(Case):
     def test_each_template_is_its_example_and_works_in_its_new_folder(self):
-        self.assertEqual(re.findall(r"^  (\S+) +\w", self.drom("init", code=64), re.M), list(TEMPLATES))
+        self.assertEqual(re.findall(r"^  (\S+) +\w", self.drom("init", code=64), re.M), ["relay", *TEMPLATES])
         for name, example in TEMPLATES.items():
             with self.subTest(name):
                 project = self.folder / "my projects" / name
@@ -55,6 +55,33 @@ class Init(Case):
                 self.assertIn("no problems found", self.drom("doctor", project, "-D", "drom.http.port=0", "--stub", "webhook"))
                 self.drom("test", project)
                 self.assertEqual(self.start(project).terminate(), 0)
+
+    def test_a_relay_for_each_choice(self):
+        choices = {option: names.split(", ") for option, names in re.findall(r"^  (--\w+)  +(\w+, .*)", self.drom("init", "--help"), re.M)}
+        self.assertEqual(list(choices), ["--database", "--framework", "--target"])
+        projects = set()
+        for option, names in choices.items():
+            for name in names:
+                with self.subTest(name):
+                    self.drom("init", "relay", name, option, name)
+                    self.drom("test", name)
+                    self.assertNotIn("warning", self.drom("validate", name))
+                    text = {str(file.relative_to(self.folder / name)): file.read_text() for file in (self.folder / name).rglob("*.*")}
+                    for path in re.findall(r"`(\w+/[\w./]*)`", text["README.md"]):
+                        self.assertTrue((self.folder / name / path).exists(), path)
+                    self.assertEqual(name == "webhook" or option != "--target", "HOOK_SECRET" in text["README.md"] + text["relay.yaml"])
+                    projects.add(str(sorted(text.items())))
+        self.assertEqual(len(projects), sum(map(len, choices.values())) - 2)  # the defaults are one project
+        for table in (EXAMPLES / "frameworks").rglob("*.sql"):
+            if "outbox" in str(table.relative_to(EXAMPLES)):
+                self.assertEqual(table.read_text(), (self.folder / "sql/sql/outbox.sql").read_text(), table)
+
+        self.drom("init", "relay", "my", "--database", "mysql", "--framework", "go")
+        self.assertIn("(`key`, type, payload) VALUES (?, ?, ?)", (self.folder / "my/go/outbox/outbox.go").read_text())
+        self.assertIn("ENGINE=InnoDB", (self.folder / "my/go/migrations/0001_outbox.up.sql").read_text())
+        self.assertIn("one of sql, django", self.drom("init", "relay", "x", "--framework", "rails", code=64))
+        self.assertIn("no files for drizzle", self.drom("init", "relay", "x", "--framework", "drizzle", "--database", "sqlite", code=64))
+        self.assertIn("only the template relay", self.drom("init", "saga", "x", "--target", "kafka", code=64))
 
     def test_no_file_is_replaced(self):
         (self.folder / ".gitignore").write_text("mine")

@@ -193,8 +193,9 @@ Result<std::unique_ptr<Endpoint>> complete(cron::Trigger trigger, const char* sc
       return Error(ErrorKind::config, "the name of the schedule is longer than 200 bytes",
                    "shorten it");
     trigger.database = *database;
-    sql::add_table_check(context, **database, trigger.uri, config.where(),
-                         {{.name = "drom_lease", .rights = {"SELECT", "INSERT", "UPDATE"}}});
+    sql::TableNeed leases = sql::lease_need(**database);
+    leases.rights = {"SELECT", "INSERT", "UPDATE"};
+    sql::add_table_check(context, **database, trigger.uri, config.where(), {leases});
   }
   return std::unique_ptr<Endpoint>(std::make_unique<CronEndpoint>(std::move(trigger), context));
 }

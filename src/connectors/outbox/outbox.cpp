@@ -9,6 +9,7 @@
 #include "outbox/relay/fail_once.hpp"
 #include "outbox/relay/relay.hpp"
 #include "outbox/relay/standby_wait.hpp"
+#include "outbox/relay/tenants/tenants.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "spi/capabilities.hpp"
@@ -40,11 +41,18 @@ class OutboxEndpoint final : public Endpoint,
                              public EndpointSpans {
  public:
   OutboxEndpoint(BuildContext& context, OutboxServices services, OutboxOptions options)
-      : context_(context), services_(services), options_(std::move(options)) {}
+      : context_(context), services_(services), options_(std::move(options)) {
+    if (!options_.tenants) return;
+    tenants_ = std::make_shared<outbox::Tenants>(services_, options_);
+    services_.tenants = tenants_.get();
+    context.on_stop(options_.uri, [tenants = tenants_] { return tenants->close(); });
+  }
   std::string uri() const override {
     return options_.uri + (options_.subscriber.empty() ? "" : "?subscriber=" + options_.subscriber);
   }
   std::string source() const override {
+    if (tenants_)
+      return "outbox tables " + tenants_->resource() + " of " + services_.database.name();
     const std::string& name = options_.subscriber;
     return "outbox table " +
            (name.empty() ? options_.table : outbox::subscriber_table(options_.table, name)) +
@@ -63,6 +71,11 @@ class OutboxEndpoint final : public Endpoint,
     notes.header("drom.event_type", exchange, "outbox.type");
   }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
+    if (tenants_) {
+      place_relay();
+      outbox::add_tenant_store(context_, services_, options_, std::string(context_.route_id()));
+      return outbox::failing_once(outbox::make_consumer(services_, options_), uri(), context_);
+    }
     // If a table has both a claim relay and a log or CDC relay, the latter's mode wins.
     Mode& mode = (*services_.modes)[{&services_.database, options_.table}];
     if (mode == Mode::claim) mode = options_.mode;
@@ -92,6 +105,9 @@ class OutboxEndpoint final : public Endpoint,
     return outbox::outbox_check(context_, services_, options_, use);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
+    if (tenants_)
+      return Error(ErrorKind::config, "an event is written to the table of one tenant",
+                   "remove the tenants, and write table=SCHEMA." + options_.table);
     if (options_.foreign)
       return Error(
           ErrorKind::config,
@@ -109,6 +125,7 @@ class OutboxEndpoint final : public Endpoint,
     placement.shares_source();
     if (options_.mode != Mode::claim) placement.pin("an outbox that is read as a log");
     if (!options_.subscriber.empty()) placement.pin("a subscriber");
+    if (tenants_) placement.pin("an outbox with tenants");
     if (options_.policy.ordering == Ordering::total) placement.pin("ordering=total");
     placement.limit(options_.in_flight_max,
                     "maxInFlight=" + std::to_string(options_.in_flight_max));
@@ -117,6 +134,7 @@ class OutboxEndpoint final : public Endpoint,
   BuildContext& context_;
   OutboxServices services_;
   OutboxOptions options_;
+  std::shared_ptr<outbox::Tenants> tenants_;
 };
 
 OnExhausted failure_policy(const std::string& text) {
@@ -189,6 +207,30 @@ Result<void> read_mode(const Config& config, OutboxOptions& options) {
   return {};
 }
 
+Result<void> read_tenants(const Config& config, OutboxOptions& options) {
+  options.tenants = {config.text("tenants"), config.text("tenantQuery"),
+                     config.text("tenantKind") == "database"};
+  if (!options.tenants && !config.given("tenantKind")) return {};
+  if (options.tenants.pattern.empty() == options.tenants.query.empty())
+    return Error(ErrorKind::config, "tenants are listed by a pattern or by a query",
+                 "write one of tenants=tenant_* and tenantQuery=SELECT ...");
+  for (const auto& [given, what] :
+       {std::pair{options.foreign.has_value(), "format"},
+        {options.mode != Mode::claim, "mode"},
+        {!options.subscriber.empty(), "subscriber"},
+        {options.policy.ordering == Ordering::total, "ordering=total"},
+        {options.sent == outbox::SentPolicy::archive, "sentPolicy=archive"},
+        {!options.fair_by.empty(), "fairBy"},
+        {options.retry_dead.count() > 0, "retryDead"},
+        {options.standbys_min > 0, "minStandbys"},
+        {!options.tenants.databases && options.table.find('.') != std::string::npos,
+         "a schema in `table`"}})
+    if (given)
+      return Error(ErrorKind::config, std::string(what) + " does not work with tenants",
+                   "remove it, or send the events on with `to: outbox:NAME` and read that one");
+  return {};
+}
+
 }  // namespace
 
 namespace outbox {
@@ -253,6 +295,7 @@ Result<OutboxOptions> read_options(const Config& config) {
     options.policy.purge_max = 2000;
   options.in_flight_max = static_cast<size_t>(config.integer("maxInFlight"));
   if (config.given("maxInFlight")) options.window = options.together_max = options.in_flight_max;
+  if (Result<void> tenants = read_tenants(config, options); !tenants) return tenants.error();
   return options;
 }
 
@@ -278,7 +321,11 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
     return Error(
         ErrorKind::config, "minStandbys needs PostgreSQL",
         "remove it; on MariaDB and MySQL, semi-synchronous replication with the wait point AFTER_SYNC has that effect");
-  outbox::add_store(context, **database, context.clock(), known_outbox(*options));
+  if (options->tenants && !outbox::OutboxSql::of(sql::Syntax::of((*database)->dialect())).tenants)
+    return Error(ErrorKind::config, "tenants need PostgreSQL, MariaDB or MySQL",
+                 "write a route template, with one route for each tenant");
+  if (!options->tenants)
+    outbox::add_store(context, **database, context.clock(), known_outbox(*options));
   RelayModes& modes = context.shared<RelayModes>([] { return std::make_shared<RelayModes>(); });
   Distributors& distributors =
       context.shared<Distributors>([] { return std::make_shared<Distributors>(); });

@@ -1,9 +1,11 @@
 // What `drom doctor` checks of an outbox: its tables with their rights, and in CDC mode the server,
 // the publication and the slot.
+#include "base/text.hpp"
 #include "config/suggest.hpp"
 #include "connectors/outbox/options.hpp"
 #include "outbox/operate/admin.hpp"
 #include "outbox/relay/standby_wait.hpp"
+#include "outbox/relay/tenants/tenants.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/check.hpp"
 #include "outbox/table/log_sql.hpp"
@@ -12,46 +14,104 @@
 #include "sql/checkup/rights.hpp"
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
+#include "sql/schemas.hpp"
 
 namespace drom::outbox {
 namespace {
 
 using Rights = std::vector<std::string>;
 
-std::vector<sql::TableNeed> tables_of(const OutboxOptions& options, bool reads) {
+void add_log_needs(const OutboxOptions& options, const std::string& table, bool writes, bool reads,
+                   const sql::TableNeed& model, std::vector<sql::TableNeed>& out) {
+  const std::string log = log_table(table);
+  const auto need = [&](std::string name, Rights rights) -> sql::TableNeed& {
+    sql::TableNeed& one = out.emplace_back(model);
+    one.name = std::move(name);
+    one.rights = std::move(rights);
+    return one;
+  };
+  sql::TableNeed& main = need(log, {"SELECT"});
+  if (writes) main.rights.emplace_back("INSERT");
+  if (reads) main.rights.emplace_back("UPDATE");
+  main.sequence = {log + "_slot", "USAGE"};
+  main.ddl = log_ddl(table);
+  if (!reads) return;
+  sql::TableNeed& marks = need(log + "_mark", {"SELECT", "INSERT", "TRUNCATE"});
+  marks.sequence = {log + "_slot", "UPDATE"};
+  if (options.mode == Mode::cdc) {
+    marks.ddl = cdc_ddl(table, options.cdc.publication);
+    marks.grant = "ALTER ROLE {0} REPLICATION;\n";
+  }
+  for (int slot = 0; slot < kLogSlots; ++slot)
+    need(log + "_" + std::to_string(slot), {"SELECT", "TRUNCATE"});
+}
+
+std::vector<sql::TableNeed> tables_of(const sql::Database& database, const RelayModes& modes,
+                                      OutboxOptions options, bool reads) {
+  const auto relay = modes.find({&database, options.table});
+  if (!reads && !options.mode_given && relay != modes.end()) options.mode = relay->second;
   const bool log = options.mode != Mode::claim;
+  const sql::Dialect dialect = database.dialect();
   std::string cure = "set createTable=true, or create it with `drom outbox init --name " +
                      options.uri.substr(options.uri.find(':') + 1);
   if (log) cure += options.mode == Mode::log ? " --mode log" : " --mode cdc";
   if (!options.subscriber.empty()) cure += " --subscriber " + options.subscriber;
+  const sql::TableNeed model{"", options.create_table, cure + "`"};
   std::vector<sql::TableNeed> out;
-  const auto need = [&](std::string name, Rights rights) {
-    out.push_back({std::move(name), options.create_table, cure + "`", std::move(rights)});
+  const auto need = [&](std::string name, Rights rights, std::string ddl) {
+    out.push_back({.name = std::move(name),
+                   .creates = model.creates,
+                   .cure = model.cure,
+                   .rights = std::move(rights),
+                   .ddl = std::move(ddl)});
   };
-  const Rights all = sql::TableNeed().rights;
+  const Rights& all = model.rights;
+  const std::string ddl = own_table_ddl(dialect, options.table);
   if (options.foreign) {
     out.push_back({options.table,
                    false,
                    "the application that writes its rows creates it; check the option `table`",
                    {"SELECT", options.sent == SentPolicy::mark ? "UPDATE" : "DELETE"}});
-    need("drom_trouble", all);
+    if (options.sent == SentPolicy::mark && options.retention.count() > 0)
+      out.back().rights.emplace_back("DELETE");
+    need("drom_trouble", all, OutboxSql::of(Syntax::of(dialect)).trouble_table());
   } else if (!reads) {
-    need(options.table, log ? Rights{"SELECT"} : Rights{"SELECT", "INSERT"});
-  } else {
-    need(options.table, log ? all : Rights{"SELECT", "UPDATE", "DELETE"});
+    need(options.table, log ? Rights{"SELECT"} : Rights{"SELECT", "INSERT"}, ddl);
+  } else if (!options.tenants) {
+    need(options.table, log ? all : Rights{"SELECT", "UPDATE", "DELETE"}, ddl);
   }
-  need("drom_lease", reads ? all : Rights());
-  if (reads && !options.subscriber.empty())
-    need(subscriber_table(options.table, options.subscriber), all);
-  if (!log) return out;
-  need(log_table(options.table), {"SELECT", reads ? "UPDATE" : "INSERT"});
-  out.back().sequence = {log_table(options.table) + "_slot", "USAGE"};
-  if (!reads) return out;
-  need(log_table(options.table) + "_mark", {"SELECT", "INSERT", "TRUNCATE"});
-  out.back().sequence = {log_table(options.table) + "_slot", "UPDATE"};
-  for (int slot = 0; slot < kLogSlots; ++slot)
-    need(log_table(options.table) + "_" + std::to_string(slot), {"SELECT", "TRUNCATE"});
+  need("drom_lease", reads ? all : Rights(), sql::lease_need(database).ddl);
+  if (reads && options.standbys_min > 0) out.back().grant = "GRANT pg_read_all_stats TO {0};\n";
+  if (options.tenants)
+    out.back().grant =
+        "-- {0} also needs SELECT, UPDATE and DELETE on " + options.table + " of each tenant.\n";
+  if (reads && options.sent == SentPolicy::archive) {
+    const Piece<2>& like = OutboxSql::of(Syntax::of(dialect)).archive_like;
+    const std::string archive = archive_table(options.table);
+    need(archive, {"SELECT", "INSERT"},
+         like ? like(archive, options.table)
+              : "-- First create " + archive + " with `drom outbox init --uri ... --apply`.\n");
+  }
+  if (log) add_log_needs(options, options.table, !reads, reads, model, out);
+  if (!reads || options.subscriber.empty()) return out;
+  const std::string queue = subscriber_table(options.table, options.subscriber);
+  const std::string placed = sql::in_store_schema(database, queue);
+  need(placed, all, own_table_ddl(dialect, placed));
+  if (log) add_log_needs(options, placed, true, true, model, out);
   return out;
+}
+
+async<> check_tenants(Tenants& tenants, Findings& out) {
+  const Result<void> known = co_await tenants.survey();
+  if (!known)
+    out.error(ailment::kMissing, known.error().what, "check `tenantQuery`");
+  else if (tenants.all().empty())
+    out.warning(ailment::kMissing, "there is no tenant", "check `tenants` or `tenantQuery`");
+  else if (!tenants.trouble().empty())
+    out.warning(ailment::kMissing, tenants.trouble(), "the relay serves the others meanwhile");
+  else
+    out.ok("can read " + counted(tenants.all().size(), "tenant"));
+  co_await tenants.close();
 }
 
 async<> check_columns(sql::Database& database, const OutboxOptions& options, Findings& out) {
@@ -185,8 +245,10 @@ async<> examine_outbox(BuildContext& context, OutboxServices services, OutboxOpt
   sql::Database& database = services.database;
   const auto relay = services.modes->find({&database, options.table});
   if (!reads && !options.mode_given && relay != services.modes->end()) options.mode = relay->second;
-  const auto tables = sql::table_check(context, database, tables_of(options, reads));
+  const auto tables =
+      sql::table_check(context, database, tables_of(database, *services.modes, options, reads));
   co_await tables(out);
+  if (services.tenants) co_return co_await check_tenants(*services.tenants, out);
   if (out.problems.empty()) co_await check_columns(database, options, out);
   const auto first = services.modes->lower_bound({&database, ""});
   if (reads && relay == first) co_await check_unread(database, *services.modes, out);
@@ -202,8 +264,9 @@ DoctorCheck outbox_check(BuildContext& context, const OutboxServices& services,
                          const OutboxOptions& options, EndpointUse use) {
   if (use == EndpointUse::computed) return {};
   const bool reads = use == EndpointUse::source;
-  // Now, for the statements that are checked earlier. A writer's mode is only known later.
-  sql::promise_tables(context, services.database, tables_of(options, reads));
+  sql::promise_tables(context, services.database, [services, options, reads] {
+    return tables_of(services.database, *services.modes, options, reads);
+  });
   return sql::database_check(services.database, std::bind_front(examine_outbox, std::ref(context),
                                                                 services, options, reads));
 }

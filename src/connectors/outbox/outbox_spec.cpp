@@ -112,6 +112,25 @@ std::vector<OptionSpec> cdc_part() {
   };
 }
 
+std::vector<OptionSpec> tenant_part() {
+  return {
+      {.name = "tenants",
+       .doc = "A pattern of the schemas (MariaDB, MySQL: databases) that each have the table. The "
+              "relay serves all, and sets the header `tenant`.",
+       .example = "tenant_*"},
+      {.name = "tenantQuery",
+       .doc = "In place of `tenants`: a query for their names. A second column is the value of "
+              "the header.",
+       .example = "SELECT schema_name FROM customers WHERE active"},
+      {.name = "tenantKind",
+       .type = OptionType::enumeration,
+       .doc = "PostgreSQL: whether the names are schemas, or other databases of the server. Each "
+              "database takes a connection.",
+       .fallback = "schema",
+       .values = {"schema", "database"}},
+  };
+}
+
 std::vector<OptionSpec> relay_part() {
   return {
       {.name = "subscriber",
@@ -245,8 +264,8 @@ ConfigSpec endpoint_spec() {
       "are stored as JSON text.";
   spec.syntax = "outbox:name";
   spec.consumes = spec.produces = true;
-  for (auto part : {common_part(), format_options(), producer_part(), relay_part(), cdc_part(),
-                    mapping_options(), debezium_options()})
+  for (auto part : {common_part(), format_options(), producer_part(), relay_part(), tenant_part(),
+                    cdc_part(), mapping_options(), debezium_options()})
     for (OptionSpec& option : part) spec.options.push_back(std::move(option));
   spec.example =
       "- route:\n"

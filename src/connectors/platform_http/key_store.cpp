@@ -111,8 +111,11 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   const auto store = std::make_shared<KeyStore>(**database, options, context.shard());
   context.registry().bind(name, store);
   const std::string title = "idempotency keys " + name;
+  const sql::Syntax& syntax = sql::Syntax::of((*database)->dialect());
   sql::add_table_check(context, **database, title, config.where(),
-                       {{options.table, options.create_table}});
+                       {{.name = options.table,
+                         .creates = options.create_table,
+                         .ddl = table_ddl(syntax, key_table(syntax.stores, options.table))}});
   context.on_start(title, [store] { return store->open(); });
   context.on_stop(title, [store] { return store->close(); });
   if (retention.count() > 0)

@@ -119,9 +119,12 @@ Result<void> make_store(const std::string& name, const Config& config, BuildCont
     return Error(ErrorKind::config, "'" + config.text("table") + "' cannot be the name of a table",
                  "use letters, digits and underscores");
   const ClaimTable table{config.text("table"), config.flag("createTable")};
-  sql::add_table_check(
-      context, **database, "claim store " + name, config.where(),
-      {{.name = table.name, .creates = table.creates, .rights = {"SELECT", "INSERT", "DELETE"}}});
+  const sql::StoreSql& types = sql::Syntax::of((*database)->dialect()).stores;
+  sql::add_table_check(context, **database, "claim store " + name, config.where(),
+                       {{.name = table.name,
+                         .creates = table.creates,
+                         .rights = {"SELECT", "INSERT", "DELETE"},
+                         .ddl = types.create_table(table.name, types.claim_columns()) + ";\n"}});
   bind_claim_store(name, make_claim_store(**database, table), config, context);
   return {};
 }

@@ -24,7 +24,11 @@ struct WorkTable {
   std::string target{};
   SentPolicy sent = SentPolicy::mark;
   std::optional<milliseconds> retention{};
+  sql::Database* tenant_leases = nullptr;  // of the relay, if the table is a tenant's
 };
+
+// Follows the table in the name of those leases.
+inline constexpr std::string_view kTenantLeases = ":tenants:";
 
 struct WorkRow {
   work::Item item;

@@ -303,7 +303,8 @@ async<Result<work::Changed>> OutboxWork::act(work::Order order) {
   if (Result<void> valid = check(order); !valid) co_return std::move(valid.error());
   if (order.action != "replay") order.target.clear();
   if (order.ids.empty()) co_return work::Changed();
-  if (order.action == "replay" && order.target.empty() && !shape_.foreign() && !table_.is_queue) {
+  if (order.action == "replay" && order.target.empty() && !shape_.foreign() && !table_.is_queue &&
+      !table_.tenant_leases) {
     // The relay would copy the rows to all subscribers that have come since this store was found.
     const auto queues = co_await subscriber_tables(database_, shape_.table, Listing::registered);
     if (!queues) co_return queues.error();

@@ -5,6 +5,7 @@
 #include "outbox/relay/recent_sends.hpp"
 #include "outbox/relay/sql_store.hpp"
 #include "outbox/relay/stranded.hpp"
+#include "outbox/relay/tenants/tenant_store.hpp"
 #include "outbox/table/check.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/trouble_name.hpp"
@@ -35,6 +36,7 @@ class ClaimWork {
         lease_over_(r_.clock.make_alarm()) {}
 
   async<Result<void>> open() {
+    if (r_.tenants) co_return co_await open_tenants();
     Result<TableShape> shape = co_await prepare_shape(r_.database, shape_of(r_.options),
                                                       r_.options.sent, r_.options.create_table);
     if (!shape) co_return std::move(shape.error());
@@ -55,13 +57,8 @@ class ClaimWork {
     } else if (first && !r_.options.is_queue) {
       unread_ = co_await unread_tables(r_, r_.options.table);
     }
-    StoreOptions store;
-    store.shape = shape_;
-    store.owner = owner_ = r_.rng.uuid();
+    StoreOptions store = store_options();
     store.lease_prefix = *prefix;
-    store.sent = r_.options.sent;
-    store.lease = r_.options.policy.lease;
-    store.retention = r_.options.retention;
     store.feed = &feed_;
     store.fair_by = r_.options.fair_by;
     store.to_logs = r_.options.mode != Mode::claim;
@@ -78,7 +75,8 @@ class ClaimWork {
         make_statements(syntax.dialect, r_.options.table, SentPolicy::mark).read_ahead.empty())
       policy.ahead_max = 0;
     // The rows that pass a burst would wait behind those that were read ahead.
-    if (!r_.options.fair_by.empty()) policy.ahead_max = 0;
+    if (!r_.options.fair_by.empty() || tenants_) policy.ahead_max = 0;
+    if (tenants_) policy.purge_max = 0;  // their store purges them in turn
     // A deletion holds SQLite's only writer, so the same rows go in smaller parts.
     if (syntax.single_writer) {
       policy.purge_max = std::min<size_t>(policy.purge_max, 200);
@@ -90,6 +88,7 @@ class ClaimWork {
 
   void start() {
     due_ = false;
+    if (tenants_) tenants_->start();
     if (r_.options.retry_dead.count() > 0) r_.spawn(revival_.run(r_.options.retry_dead));
     if (!unread_.empty()) r_.spawn(report_stranded());
     count_at_ = SteadyTime::min();
@@ -97,6 +96,7 @@ class ClaimWork {
   void stop() {
     if (!r_.closing) return;
     revival_.stop();
+    if (tenants_) tenants_->stop();
     lease_over_->ring();
   }
   void close() { store_->close(); }
@@ -118,6 +118,7 @@ class ClaimWork {
   static TakenRow unpack(RelayRow&& row) { return {row.id, std::move(row)}; }
 
   Result<Exchange> restore(RelayRow row) {
+    if (tenants_) return tenants_->restore(std::move(row));
     recent_.note(row, store_->serial());
     if (!r_.options.foreign) return outbox::restore(std::move(row));
     return restore_foreign(shape_, r_.options.foreign->event, std::move(row));
@@ -133,6 +134,7 @@ class ClaimWork {
       count_at_ = SteadyTime::min();
       co_return kSampleSoon;
     }
+    if (tenants_) co_return co_await sample_tenants();
     Result<Backlog> found = co_await backlog(r_.database, shape_);
     if (found && !r_.closing) keep(*found);
     if (found && !r_.closing && r_.clock.steady() >= count_at_) co_await count_given_up();
@@ -149,6 +151,37 @@ class ClaimWork {
   }
 
  private:
+  StoreOptions store_options() {
+    owner_ = r_.rng.uuid();
+    return {.shape = shape_,
+            .owner = owner_,
+            .sent = r_.options.sent,
+            .lease = r_.options.policy.lease,
+            .retention = r_.options.retention};
+  }
+
+  async<Result<void>> open_tenants() {
+    resource_ = r_.tenants->resource();
+    r_.crashes.set_prefix(resource_ + ":");
+    TenantStore::Relay relay{[this](async<> task) { r_.spawn(std::move(task)); },
+                             [this] { r_.step(relay::Woken()); }};
+    auto store = std::make_unique<TenantStore>(r_, r_.options, store_options(), std::move(relay));
+    tenants_ = store.get();
+    store_ = std::move(store);
+    return store_->open();
+  }
+
+  async<Result<milliseconds>> sample_tenants() {
+    const SteadyTime began = r_.clock.steady();
+    GivenUp lost;
+    const Result<Backlog> found = co_await tenants_->backlog(lost);
+    if (!found || r_.closing) co_return kSampleEvery;
+    keep(*found);
+    r_.monitor.stats.dead_rows = lost.dead;
+    r_.monitor.stats.parked_rows = lost.parked;
+    co_return kSampleEvery + 10 * std::chrono::floor<milliseconds>(r_.clock.steady() - began);
+  }
+
   async<> lease(LeaseRequest request) {
     Error failure;
     Result<std::set<int>> unreleased = std::set<int>();
@@ -166,7 +199,7 @@ class ClaimWork {
       r_.log.warn(r_.options.uri, sql::kStandsBack);
     const int held = r_.machine().held_buckets();
     r_.step(answer);
-    if (answer.went_back) co_await recent_.report_table(shape_, answer.kept);
+    if (answer.went_back && !tenants_) co_await recent_.report_table(shape_, answer.kept);
     if (r_.machine().held_buckets() < held) failpoint("lease.lost");
   }
 
@@ -302,6 +335,7 @@ class ClaimWork {
   std::string resource_;
   std::string owner_;
   std::unique_ptr<RelayStore> store_;
+  TenantStore* tenants_ = nullptr;  // store_, if it is one
   PeriodicTask revival_;
   std::unique_ptr<Alarm> lease_over_;
   std::vector<std::string> unread_;

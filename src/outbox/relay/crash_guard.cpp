@@ -17,11 +17,12 @@ constexpr size_t kOthersAloneMax = 64;
 constexpr milliseconds kNoteLife = std::chrono::hours(24);
 constexpr int64_t kRowMask = 0x7fffffff;  // the column `bucket` holds the row
 
-// A tableless event has no row id.
+// A tableless event has no row id, and those of tenants repeat.
 int64_t row_of(const Exchange& exchange) {
   const Headers& headers = exchange.message.headers;
   const Value* const id = headers.find("outbox.id");
-  if (id && sql::integer(*id) != 0) return sql::integer(*id) & kRowMask;
+  if (id && sql::integer(*id) != 0 && !headers.find("outbox.tenant"))
+    return sql::integer(*id) & kRowMask;
   uint32_t hash = 0;
   for (const char c : headers.text("outbox.eventId"))
     hash = hash * 31 + static_cast<unsigned char>(c);

@@ -27,6 +27,14 @@ enum class Mode : uint8_t {
 // Distinguishes log-mode deliveries from those of claimed rows, which are row ids.
 inline constexpr uint64_t kFromLog = uint64_t{1} << 63;
 
+// Which schemas or databases have the table. Neither text: it is a single one.
+struct TenantOptions {
+  std::string pattern;
+  std::string query;
+  bool databases = false;
+  explicit operator bool() const { return !pattern.empty() || !query.empty(); }
+};
+
 struct OutboxOptions {
   std::string uri;
   std::string table;
@@ -46,6 +54,7 @@ struct OutboxOptions {
   bool distributes = false;  // sent means copied to all subscribers
   bool is_queue = false;     // the table is a subscriber's
   RelayPolicy policy;
+  TenantOptions tenants;
   std::string fair_by;  // a header; see bursts.hpp
   SentPolicy sent = SentPolicy::mark;
   milliseconds retention{0};
@@ -70,6 +79,7 @@ inline TableShape shape_of(const OutboxOptions& options) {
 using RelayModes = std::map<std::pair<const sql::Database*, std::string>, Mode>;
 
 class Distributor;
+class Tenants;
 // The distributor of each outbox that this engine reads. Null: its reader has no subscriber name.
 using Distributors =
     std::map<std::pair<const sql::Database*, std::string>, std::shared_ptr<Distributor>>;
@@ -81,6 +91,7 @@ struct OutboxServices : Shard {
   RelayModes* modes = nullptr;
   Distributors* distributors = nullptr;
   CrashGate* turns = nullptr;
+  Tenants* tenants = nullptr;  // set with OutboxOptions::tenants
 };
 
 std::unique_ptr<Producer> make_producer(const OutboxServices& services,

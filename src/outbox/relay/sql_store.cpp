@@ -104,6 +104,8 @@ class OutboxStore final : public RelayStore {
   Statements statements_;
   std::vector<std::string> copies_;  // go before mark_sent, same parameters
   sql::Leases leases_;
+  const sql::Leases& fence_ = options_.leases ? *options_.leases : leases_;
+  const std::string& fenced_by_ = options_.shape.fenced ? fence_.resource() : *options_.server;
   std::unique_ptr<SentPurge> purge_;
   BlockedRows blocked_;
   Bursts bursts_;
@@ -177,8 +179,8 @@ std::vector<List> OutboxStore::params_of(const std::vector<SentMark>& marks) con
   out.reserve(by_token.size());
   for (auto& [part, rows] : by_token) {
     std::string read = fingerprint_list(syntax_.dialect, rows.first, rows.second);
-    out.push_back({row_list(syntax_.dialect, std::move(rows.first)), leases_.resource(),
-                   options_.owner, part.second, std::move(read)});
+    out.push_back({row_list(syntax_.dialect, std::move(rows.first)), fenced_by_, options_.owner,
+                   part.second, std::move(read)});
   }
   return out;
 }
@@ -223,8 +225,7 @@ sql::Command OutboxStore::failed_marks(const std::vector<FailedMark>& marks) con
     entry.append("error", sql::storable_error(mark.error));
     list.push_back(std::move(entry));
   }
-  return {statements_.mark_failed,
-          {to_json(Value(std::move(list))), leases_.resource(), options_.owner}};
+  return {statements_.mark_failed, {to_json(Value(std::move(list))), fenced_by_, options_.owner}};
 }
 
 sql::Command OutboxStore::read(const ReadRequest& request,
@@ -353,7 +354,7 @@ async<Result<std::vector<std::string>>> OutboxStore::find_subscribers() {
 // the relay has looked which of its sends are still known.
 async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   relay::DataAnswer answer;
-  if (failed_) {
+  if (failed_ && !options_.leases) {
     const Result<sql::Rows> advanced = co_await database_.run(leases_.witness().advance());
     answer.ok = advanced.ok();
     if (!advanced) *failure = advanced.error();
@@ -390,14 +391,15 @@ async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip trip, Error* failur
     }
     queues = std::move(*found);
   }
-  const bool witnessed = unwitnessed_ || !trip.sent.empty() || !trip.failed.empty();
+  const bool witnessed =
+      !options_.leases && (unwitnessed_ || !trip.sent.empty() || !trip.failed.empty());
   if (witnessed) commands.push_back(leases_.witness().advance());
-  if (!trip.sent.empty())
-    if (std::optional<sql::Command> fence = leases_.fence()) commands.push_back(std::move(*fence));
+  if (!trip.sent.empty() && options_.shape.fenced)
+    if (std::optional<sql::Command> fence = fence_.fence()) commands.push_back(std::move(*fence));
   // Lock the lease, so that a failure mark cannot overwrite the next owner's work and two relays
   // cannot copy the same row.
-  if (!trip.failed.empty() || !queues.empty())
-    if (std::optional<sql::Command> lock = leases_.lock()) commands.push_back(std::move(*lock));
+  if ((!trip.failed.empty() || !queues.empty()) && options_.shape.fenced)
+    if (std::optional<sql::Command> lock = fence_.lock()) commands.push_back(std::move(*lock));
   std::vector<size_t> counted;
   add_sent_marks(trip.sent, commands, counted);
   if (!queues.empty()) add_dead_copies(trip.failed, commands);

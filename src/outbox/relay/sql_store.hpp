@@ -10,6 +10,10 @@
 #include "outbox/table/shape.hpp"
 #include "outbox/table/sql.hpp"
 
+namespace drom::sql {
+class Leases;
+}
+
 namespace drom::outbox {
 
 class SubscriberFeed;
@@ -26,6 +30,9 @@ struct StoreOptions {
   bool to_logs = false;        // their tables are those of log mode
   milliseconds slow_read{20};  // from here on a read is worth a survey of the blocked rows
   std::string fair_by = {};
+  // Those that it shares with other tables; then it only does data().
+  const sql::Leases* leases = nullptr;
+  const std::string* server = nullptr;  // that has renewed them; for a table that is not fenced
 };
 
 // The store in the tables of a database. `database` and `clock` outlive it.

@@ -6,6 +6,7 @@
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/lease_names.hpp"
+#include "sql/schemas.hpp"
 
 namespace drom::outbox {
 
@@ -13,11 +14,22 @@ async<Result<void>> prepare_log_tables(sql::Database& database, std::string tabl
   const std::string marks = log_table(table) + "_mark";
   Result<bool> there = co_await sql::table_exists(database, marks, table);
   if (!there) co_return std::move(there.error());
+  const Result<sql::CatalogTable> held = co_await sql::read_catalog(database, table);
+  if (!held) co_return held.error();
+  for (const sql::CatalogColumn& column : held->columns)
+    if (column.type.starts_with("json") && (column.name == "payload" || column.name == "headers"))
+      co_return Error(ErrorKind::config,
+                      "log and CDC mode need a text as " + column.name + " of table " + table,
+                      "ALTER TABLE " + table + " ALTER " + column.name + " TYPE text");
   if (!*there) {
+    // The log of a subscriber lies beside its table.
+    const std::string stored = sql::in_store_schema(database, table);
+    const Result<bool> is_stored = co_await sql::table_exists(database, stored);
+    if (!is_stored) co_return is_stored.error();
     if (!create)
       co_return Error(ErrorKind::config, "table " + log_table(table) + " does not exist",
                       "set createTable=true, or create it with `drom outbox init --mode log`");
-    Result<void> created = co_await database.script(log_ddl(table));
+    Result<void> created = co_await database.script(log_ddl(*is_stored ? stored : table));
     if (!created) {
       // Another process may have been faster.
       there = co_await sql::table_exists(database, marks, table);

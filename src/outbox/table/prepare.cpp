@@ -2,6 +2,8 @@
 
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "sql/dialect/catalog.hpp"
+#include "sql/leases.hpp"
+#include "sql/schemas.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -19,15 +21,13 @@ async<Result<void>> prepare_tables(sql::Database& database, std::string table, b
   const Statements statements = make_statements(database.dialect(), table, SentPolicy::mark);
   Result<bool> outbox = co_await sql::table_exists(database, table, owner);
   if (!outbox) co_return std::move(outbox.error());
-  std::string lease_table = "drom_lease";
-  Result<bool> lease = co_await sql::table_exists(database, lease_table);
-  if (!lease) co_return std::move(lease.error());
-  if (!*outbox || !*lease) {
+  if (!*outbox) {
     if (!create)
-      co_return Error(ErrorKind::config,
-                      "table " + (*outbox ? lease_table : table) + " does not exist",
+      co_return Error(ErrorKind::config, "table " + table + " does not exist",
                       "set createTable=true, or create it with `drom outbox init`");
-    Result<void> created = co_await database.script(outbox_ddl(database.dialect(), table));
+    const bool is_queue = !owner.empty() && owner != table;
+    const std::string name = is_queue ? sql::in_store_schema(database, table) : table;
+    Result<void> created = co_await database.script(outbox_ddl(database.dialect(), name));
     if (!created) {
       // Another process may have created it in between; PostgreSQL then reports a conflict.
       Result<bool> there = co_await sql::table_exists(database, table, owner);
@@ -35,6 +35,8 @@ async<Result<void>> prepare_tables(sql::Database& database, std::string table, b
       if (!*there) co_return created;
     }
   }
+  const Result<void> leases = co_await sql::prepare_leases(database, create);
+  if (!leases) co_return leases;
   if (const auto check = OutboxSql::of(Syntax::of(database.dialect())).check_table) {
     Result<void> fits = co_await check(database, table);
     if (!fits) co_return fits;

@@ -40,6 +40,7 @@ struct TableShape {
   std::string table;           // as configured, checked
   std::string sql_table;       // as written in statements
   std::string trouble_prefix;  // trouble_name.hpp
+  bool fenced = true;          // false: the leases are in another database of the server
 
   // Foreign tables only. `sequence` orders the rows and names them; it is what ids mean.
   Column sequence;

@@ -24,10 +24,13 @@ Result<std::string> default_table(std::string_view name) {
 }
 
 std::string outbox_ddl(Dialect dialect, std::string_view table) {
+  return own_table_ddl(dialect, table) + Syntax::of(dialect).stores.lease_table();
+}
+
+std::string own_table_ddl(Dialect dialect, std::string_view table) {
   const Syntax& syntax = Syntax::of(dialect);
   return sql::fill(OutboxSql::of(syntax).table(table, sql::without_schema(table)),
-                   {{"uuid", syntax.uuid()}, {"now", syntax.now()}}) +
-         syntax.stores.lease_table();
+                   {{"uuid", syntax.uuid()}, {"now", syntax.now()}});
 }
 
 std::string companion_ddl(Dialect dialect) {

@@ -21,6 +21,7 @@ Result<std::string> default_table(std::string_view name);
 // contract: any program inserts with `INSERT INTO outbox_orders (key, type, payload) VALUES (...)`;
 // every other column has a default.
 std::string outbox_ddl(sql::Dialect dialect, std::string_view table);
+std::string own_table_ddl(sql::Dialect dialect, std::string_view table);  // without drom_lease
 
 // The channel of wake-up hints between writers and relays of one table.
 std::string wake_channel(std::string_view table);

@@ -4,6 +4,7 @@ import contextlib
 import http.server
 import itertools
 import re
+import subprocess
 import sys
 import threading
 import time
@@ -21,6 +22,8 @@ CLAIMED = {"claim": ("outbox_claim", "mode=claim"), "copied": ("outbox_copied", 
            "counted": ("counted", MAPPED + "counted&sentPolicy=delete")}
 LOGGED = {"log": ("outbox_log_log", "mode=log"), "cdc": ("outbox_cdc_log", "mode=cdc"),
           "logcopied": ("outbox_logcopied_log", "mode=log&subscriber=billing")}
+TENANTS = {"schema": ("outbox_schema", "tenantQuery=SELECT current_schema()"),
+           "database": ("outbox_database", "tenantQuery=SELECT current_database()&tenantKind=database")}
 
 
 class Receiver(http.server.ThreadingHTTPServer):
@@ -68,6 +71,8 @@ class Failovers(unittest.TestCase):
         pair.sql("CREATE TABLE orders (n integer); CREATE TABLE effects (n text)")
         for table in "marked", "counted":
             pair.sql(f"CREATE TABLE {table} (id serial PRIMARY KEY, event_id text, {self.key} text, payload text, sent boolean)")
+        for name in outboxes.keys() & TENANTS:
+            subprocess.run([sys.argv[1], "outbox", "init", "--apply", "--name", name, "--url", pair.url], check=True)
         routes = f'- beans: [{{ name: db, type: {pair.bean}, properties: {{ url: "{pair.url}" }} }}]\n' + "".join(
             f'- from: {{ uri: "outbox:{name}?{options}{"&minStandbys=1" * (name in waiting)}", '
             f'steps: [{first}to: "http://127.0.0.1:{self.receiver.server_port}/{name}?connectionsPerRoute=200"] }}\n'
@@ -148,7 +153,7 @@ class Failovers(unittest.TestCase):
             self.fail_over(fault)
         self.migrate()
         self.assertEqual(self.violations(), {})
-        for name in self.outboxes.keys() - {"counted"}:
+        for name in self.outboxes.keys() - {"counted", *TENANTS}:
             invented = self.lost & set(self.receiver.numbers(name))
             until(lambda name=name, invented=invented: invented <= self.told(name), f"the log names what {name} has sent in vain")
             self.assertLessEqual(self.told(name), self.lost, name)
@@ -183,9 +188,17 @@ class Others(Failovers):
         self.begin(MariadbPair(), CLAIMED)
         self.campaign("kill", "freeze")
 
+    def test_tenants(self):
+        self.begin(PostgresPair(), TENANTS)
+        self.campaign("kill", "freeze")
+
+    def test_tenants_on_mariadb(self):
+        self.begin(MariadbPair(), {"database": ("outbox_database", "tenantQuery=SELECT database()")})
+        self.campaign("kill")
+
     def lose_a_write_of_the_route(self, pair, name):
         """The event and the relay's own writes survive the failover. What its route has written does not."""
-        table, options = (CLAIMED | LOGGED)[name]
+        table, options = (CLAIMED | LOGGED | TENANTS)[name]
         gate = Receiver()
         self.begin(pair, {name: (table, options)},
                    first=f'setProperty: {{ name: n, simple: "${{body}}" }}, to: "http://127.0.0.1:{gate.server_port}/gate", '
@@ -209,6 +222,12 @@ class Others(Failovers):
 
     def test_a_lost_write_is_repeated_in_log_mode(self):
         self.lose_a_write_of_the_route(PostgresPair(), "log")
+
+    def test_a_lost_write_is_repeated_for_the_schema_of_a_tenant(self):
+        self.lose_a_write_of_the_route(PostgresPair(), "schema")
+
+    def test_a_lost_write_is_repeated_for_the_database_of_a_tenant(self):
+        self.lose_a_write_of_the_route(PostgresPair(), "database")
 
     def test_a_lost_write_is_repeated_on_mariadb(self):
         self.lose_a_write_of_the_route(MariadbPair(), "marked")

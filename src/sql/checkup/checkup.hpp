@@ -23,10 +23,17 @@ struct TableNeed {
   std::vector<std::string> columns = {};
   // PostgreSQL: a sequence beside that of its key, with the right that is needed.
   std::pair<std::string, std::string> sequence = {};
+  // For `drom ddl`.
+  std::string ddl = {};    // empty: another need or the application creates it
+  std::string grant = {};  // a further statement for the user {0}
+  bool optional = false;   // `drom doctor` does not ask for it
 };
-// Tells the checks of statements which tables the start creates.
+TableNeed lease_need(const Database& database);
+// Tells `drom ddl` and the checks of statements about tables. It is called now and after the build.
 void promise_tables(BuildContext& context, Database& database,
-                    const std::vector<TableNeed>& tables);
+                    std::function<std::vector<TableNeed>()> tables);
+// The script that creates all promised tables, and lets `user` use them unless that is empty.
+std::string needed_ddl(BuildContext& context, const Database& database, const std::string& user);
 std::function<async<>(Findings&)> table_check(BuildContext& context, Database& database,
                                               std::vector<TableNeed> tables);
 // Does nothing without a Checkup.

@@ -18,6 +18,7 @@ struct Promised {
   std::string file;  // of SQLite; empty: in memory
   std::string init;
   std::set<std::string> tables;
+  std::vector<std::function<std::vector<TableNeed>()>> needs;
 };
 
 // How the server of a dialect is asked, as Syntax::checks.

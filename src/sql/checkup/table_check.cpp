@@ -1,4 +1,6 @@
 #include "sql/checkup/rights.hpp"
+#include "sql/dialect/store_sql.hpp"
+#include "sql/schemas.hpp"
 
 namespace drom::sql {
 namespace {
@@ -16,10 +18,16 @@ async<> examine_missing(Database& database, const std::vector<TableNeed>& tables
                 table.cure);
   }
   if (created.empty()) co_return;
-  const TableNeed& first = *std::ranges::find_if(tables, &TableNeed::creates);
   const std::string why = "the start creates " + created;
-  const bool may = co_await check_may_create(database, first.name, why, out);
-  if (may) out.ok(why);
+  std::set<std::string> schemas;
+  for (const TableNeed& table : tables) {
+    const std::string name =
+        table.name.starts_with("drom_") ? in_store_schema(database, table.name) : table.name;
+    if (!table.creates || !schemas.insert(TableName(name).schema.to_text()).second) continue;
+    const bool may = co_await check_may_create(database, name, why, out);
+    if (!may) co_return;
+  }
+  out.ok(why);
 }
 
 async<> examine_tables(Database& database, const Promised& promised, std::vector<TableNeed> tables,
@@ -27,6 +35,7 @@ async<> examine_tables(Database& database, const Promised& promised, std::vector
   std::vector<TableNeed> missing;
   std::string there;
   for (TableNeed& table : tables) {
+    if (table.optional) continue;
     const Result<CatalogTable> found = co_await read_catalog(database, table.name);
     if (!found) {
       out.error(ailment::kRights, found.error().what, found.error().hint);
@@ -50,10 +59,16 @@ async<> examine_tables(Database& database, const Promised& promised, std::vector
 
 }  // namespace
 
+TableNeed lease_need(const Database& database) {
+  return {.name = "drom_lease", .ddl = Syntax::of(database.dialect()).stores.lease_table()};
+}
+
 void promise_tables(BuildContext& context, Database& database,
-                    const std::vector<TableNeed>& tables) {
-  for (const TableNeed& table : tables)
-    if (table.creates) Promised::of(context, database.name()).tables.insert(table.name);
+                    std::function<std::vector<TableNeed>()> tables) {
+  Promised& promised = Promised::of(context, database.name());
+  for (const TableNeed& table : tables())
+    if (table.creates && !table.optional) promised.tables.insert(table.name);
+  promised.needs.push_back(std::move(tables));
 }
 
 std::function<async<>(Findings&)> table_check(BuildContext& context, Database& database,
@@ -65,7 +80,7 @@ std::function<async<>(Findings&)> table_check(BuildContext& context, Database& d
 void add_table_check(BuildContext& context, Database& database, std::string subject,
                      const Location& where, std::vector<TableNeed> tables) {
   if (!Checkup::of(context)) return;
-  promise_tables(context, database, tables);
+  promise_tables(context, database, [tables] { return tables; });
   add_check(context, database_check(database, table_check(context, database, std::move(tables)),
                                     std::move(subject), where));
 }

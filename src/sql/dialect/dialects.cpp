@@ -28,10 +28,18 @@ Dialect dialect_named(std::string_view name) {
 }
 
 std::optional<Dialect> dialect_of_url(std::string_view url) {
-  if (url.starts_with("mysql://") || url.starts_with("mariadb://")) return Dialect::mysql;
-  if (url.starts_with("postgres://") || url.starts_with("postgresql://")) return Dialect::postgres;
-  for (const char* const scheme : {"sqlserver://", "mssql://", "jdbc:sqlserver://"})
-    if (url.starts_with(scheme)) return Dialect::sqlserver;
+  if (url.starts_with("jdbc:")) url.remove_prefix(5);
+  const std::string_view scheme = url.substr(0, url.find_first_of(":+"));
+  if (url.find("://") == kNone) return std::nullopt;
+  if (is_among(scheme, {"mysql", "mysql2", "mariadb"})) return Dialect::mysql;
+  if (is_among(scheme, {"postgres", "postgresql", "postgis", "pgsql"})) return Dialect::postgres;
+  if (is_among(scheme, {"sqlserver", "mssql"})) return Dialect::sqlserver;
+  return std::nullopt;
+}
+
+std::optional<std::string> file_of_url(std::string_view url) {
+  for (const std::string_view scheme : {"jdbc:sqlite:", "sqlite:///", "sqlite+aiosqlite:///"})
+    if (url.starts_with(scheme)) return std::string(url.substr(scheme.size()));
   return std::nullopt;
 }
 

@@ -161,8 +161,10 @@ std::vector<std::string> dialect_names();
 
 // By Syntax::name, else the embedded one.
 Dialect dialect_named(std::string_view name);
-// By the scheme of a server's URL.
+// By the scheme of a server's URL, also as in jdbc:mysql:// and postgresql+psycopg://.
 std::optional<Dialect> dialect_of_url(std::string_view url);
+// The file of jdbc:sqlite:PATH or sqlite:///PATH.
+std::optional<std::string> file_of_url(std::string_view url);
 // The same for --url, which can also be a connection string of libpq or ADO.NET, or a file.
 Dialect dialect_of_place(std::string_view place);
 

@@ -34,17 +34,21 @@ async<Result<std::vector<InboxRetention>>> inbox_retentions(sql::Database& datab
   co_return out;
 }
 
-async<Result<void>> prepare_inbox_info(sql::Database& database) {
-  const Result<sql::Rows> there = co_await database.execute(kRetentions, List());
-  if (there) co_return Result<void>();
-  const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
+std::string inbox_info_ddl(sql::Dialect dialect) {
+  const sql::Syntax& syntax = sql::Syntax::of(dialect);
   const std::string text = syntax.stores.text("200") + " NOT NULL";
   const sql::Table table{.name = "drom_inbox_info",
                          .columns = {"inbox varchar(63) NOT NULL", "consumer " + text,
                                      "source " + text, "retention_ms bigint NOT NULL"},
                          .primary_key = "inbox, consumer",
                          .options = syntax.stores.charset()};
-  const std::string create = table_ddl(syntax, table);
+  return table_ddl(syntax, table);
+}
+
+async<Result<void>> prepare_inbox_info(sql::Database& database) {
+  const Result<sql::Rows> there = co_await database.execute(kRetentions, List());
+  if (there) co_return Result<void>();
+  const std::string create = inbox_info_ddl(database.dialect());
   co_return co_await database.script(create);
 }
 

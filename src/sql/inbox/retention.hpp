@@ -18,6 +18,7 @@ struct InboxRetention {
 // The retention with which each inbox was last started. Empty when nothing is recorded.
 async<Result<std::vector<InboxRetention>>> inbox_retentions(sql::Database& database);
 
+std::string inbox_info_ddl(sql::Dialect dialect);
 // Creates drom_inbox_info if it does not exist.
 async<Result<void>> prepare_inbox_info(sql::Database& database);
 async<Result<void>> record_inbox_retention(sql::Database& database, InboxRetention retention);

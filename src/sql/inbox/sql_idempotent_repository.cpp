@@ -293,7 +293,12 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
                        {{.name = table,
                          .creates = creates,
                          .rights = rights,
-                         .columns = {"consumer", "message_id"}}});
+                         .columns = {"consumer", "message_id"},
+                         .ddl = inbox_ddl((*database)->dialect(), table)},
+                        {.name = "drom_inbox_info",
+                         .rights = {"SELECT", "INSERT", "UPDATE"},
+                         .ddl = inbox_info_ddl((*database)->dialect()),
+                         .optional = true}});
   if (creates)
     context.on_start("inbox " + name,
                      [source = *database, table] { return prepare_inbox(*source, table); });

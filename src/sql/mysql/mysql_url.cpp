@@ -1,7 +1,9 @@
 #include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/mysql/mysql_database.hpp"
+#include "sql/tokens.hpp"
 
 namespace drom::sql {
 namespace {
@@ -18,26 +20,31 @@ Result<std::string> decoded(std::string_view text) {
   return percent_decode(text);
 }
 
-constexpr std::string_view kSchemes[] = {"mysql://", "mariadb://", "jdbc:mysql://",
-                                         "jdbc:mariadb://", "jdbc:mariadb:sequential://"};
+// Of SQLAlchemy's drivers, Prisma and Go. They tune that client's pool or conversions.
+constexpr std::string_view kOfOtherClients =
+    "charset collation use_unicode binary_prefix autocommit local_infile connect_timeout "
+    "read_timeout write_timeout connection_limit pool_timeout socket_timeout conn_max_age parseTime "
+    "loc multiStatements interpolateParams timeout readTimeout writeTimeout";
 
-// The text after the scheme; nullopt for an unsupported scheme.
+// The text after the scheme; nullopt for an unsupported scheme, such as those that spread the load.
 std::optional<std::string_view> after_scheme(std::string_view url) {
-  for (const std::string_view scheme : kSchemes)
-    if (url.starts_with(scheme)) return url.substr(scheme.size());
-  return std::nullopt;
+  if (dialect_of_url(url) != Dialect::mysql) return std::nullopt;
+  const std::string_view scheme = url.substr(0, url.find("://"));
+  const bool has_mode = std::ranges::count(scheme, ':') > (scheme.starts_with("jdbc:") ? 1 : 0);
+  if ((has_mode && scheme != "jdbc:mariadb:sequential") || scheme.ends_with("+srv"))
+    return std::nullopt;
+  return url.substr(scheme.size() + 3);
 }
 
-// sslMode and useSSL as Connector/J and MariaDB's Java driver have them.
+// sslMode and useSSL as Connector/J and MariaDB's Java driver have them, and Prisma's sslaccept.
 std::optional<MysqlOptions::Tls> java_tls(std::string_view name, const std::string& value) {
   using Tls = MysqlOptions::Tls;
   if (name == "usessl") return value == "false" ? Tls::disable : Tls::verify_full;
   if (value == "disabled" || value == "disable") return Tls::disable;
   if (value == "preferred") return Tls::prefer;
-  if (value == "required" || value == "trust") return Tls::require;
+  if (is_among(value, {"required", "trust", "accept_invalid_certs"})) return Tls::require;
   // The library cannot verify the CA without also verifying the host name.
-  if (value == "verify_identity" || value == "verify-full" || value == "verify_ca" ||
-      value == "verify-ca")
+  if (is_among(value, {"verify_identity", "verify-full", "verify_ca", "verify-ca", "strict"}))
     return Tls::verify_full;
   return std::nullopt;
 }
@@ -48,10 +55,17 @@ Result<void> set_parameter(const std::string& name, std::string value, bool jdbc
     options.user = std::move(value);
   } else if (name == "password") {
     options.password = std::move(value);
-  } else if (name == "socket" || (jdbc && name == "localSocket")) {
+  } else if (name == "socket" || name == "unix_socket" || (jdbc && name == "localSocket")) {
     options.socket = std::move(value);
   } else if (name == "sslrootcert") {
     options.ca_file = std::move(value);
+  } else if (!jdbc && is_among(name, {"ssl_ca", "ssl-ca", "sslcert"})) {
+    options.ca_file = std::move(value);
+    options.tls = MysqlOptions::Tls::verify_full;
+  } else if (!jdbc && is_among(name, {"ssl_mode", "ssl-mode", "sslaccept"})) {
+    const auto mode = java_tls(name, ascii_lower(value));
+    if (!mode) return wrong_url("it has an unknown " + name);
+    options.tls = *mode;
   } else if (name == "sslmode") {
     const auto mode = tls_mode(value);
     if (!mode) return wrong_url("sslmode is disable, prefer, require or verify-full");
@@ -66,7 +80,7 @@ Result<void> set_parameter(const std::string& name, std::string value, bool jdbc
                ascii_lower(value) == "utc") {
       options.time_zone = "+00:00";
     }
-  } else {
+  } else if (!is_one_of(name, kOfOtherClients)) {
     return wrong_url("it has an unknown parameter");
   }
   return {};

@@ -188,6 +188,12 @@ async<Result<void>> PgConnection::set_up() {
   // The format of times that pg_values reads. Poolers keep this setting for each client.
   if (!std::string_view(style ? style : "").starts_with("ISO"))
     commands.push_back({"SELECT set_config('DateStyle', 'ISO', false)", {}});
+  if (!core_.store_schema.empty())
+    commands.push_back(
+        {"SELECT set_config('search_path', concat_ws(',', CASE current_schema() WHEN $2::name THEN "
+         "(SELECT string_agg(quote_ident(s), ',') FROM unnest((current_schemas(false))[2:]) AS s) "
+         "ELSE current_setting('search_path') END, $2::name), false) WHERE pg_backend_pid() = $1::integer",
+         {int64_t{PQbackendPID(handle_.get())}, core_.store_schema}});
   commands.push_back(
       {"SELECT CASE WHEN pg_backend_pid() = $1::integer THEN "
        "set_config('statement_timeout', $2::text, false) END",

@@ -33,6 +33,8 @@ struct PostgresOptions : ServerOptions {
   std::string password;  // as given in either, to mask it in texts
   std::string instance;  // identifies this instance's notifications
   bool prefers_primary = false;
+  std::string store_schema;  // as configured
+  bool creates_schema = true;
 };
 
 struct PgCloser {

@@ -27,8 +27,9 @@ struct PgCore : SessionPool<PostgresOptions, PgConnection> {
   ServerFinder::Plan plan();
 
   Lane dial_lane{io, "pg-dial"};
-  uint64_t sessions = 0;  // connected so far
-  bool pooled = false;    // the server is behind a connection pooler
+  uint64_t sessions = 0;     // connected so far
+  bool pooled = false;       // the server is behind a connection pooler
+  std::string store_schema;  // known once it is open
   std::map<std::string, SessionZone, std::less<>> zones;  // by name
   std::shared_ptr<PgGroup> gathering;                     // writes that will share a commit
 
@@ -71,6 +72,7 @@ async<std::optional<Result<Rows>>> run_in_group(std::shared_ptr<PgCore> core, Co
 // `init` is the user's DDL, which waits for its locks as it would in psql.
 enum class PgScript : uint8_t { own, init };
 async<Result<void>> run_pg_script(std::shared_ptr<PgCore> core, std::string text, PgScript kind);
+async<Result<void>> open_store_schema(std::shared_ptr<PgCore> core);
 // The hosts and the role that the options and libpq's variables name, without a probe.
 ServerFinder::Plan pg_hosts(const PostgresOptions& options);
 

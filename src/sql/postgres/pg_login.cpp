@@ -49,7 +49,7 @@ Settings take_settings(PQconninfoOption* list) {
 
 Settings settings_of(const std::string& url) {
   PostgresOptions options;
-  options.url = url.starts_with("jdbc:") ? url.substr(5) : url;
+  options.url = libpq_url(url);
   if (!read_server_type(options)) return {};
   return take_settings(PQconninfoParse(options.url.c_str(), nullptr));
 }

@@ -5,6 +5,7 @@
 
 #include "machines/backoff.hpp"
 #include "sql/postgres/pg_core.hpp"
+#include "sql/schemas.hpp"
 #include "sql/tokens.hpp"
 
 namespace drom::sql {
@@ -187,6 +188,7 @@ class ScriptRun {
 }  // namespace
 
 async<Result<void>> run_pg_script(std::shared_ptr<PgCore> core, std::string text, PgScript kind) {
+  if (kind == PgScript::own) text = place_stores(text, core->store_schema);
   for (bool first = true;; first = false) {
     const Result<PgLease> lease = co_await acquire(core);
     if (!lease) co_return lease.error();

@@ -1,6 +1,9 @@
 #include "base/lazy_library.hpp"
+#include "base/text.hpp"
+#include "spi/checkup.hpp"
 #include "spi/test_doubles.hpp"
 #include "sql/beans.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/postgres/postgres_database.hpp"
 
 namespace drom::sql {
@@ -16,14 +19,16 @@ ConfigSpec postgres_spec() {
       "work here. Behind PgBouncer and other poolers statements are sent with their text each "
       "time.";
   const ServerBean bean{
-      .url_doc = "A libpq URI or a list of keywords; the options below override it.",
+      .url_doc =
+          "A libpq URI or list of keywords, or the url of JDBC, SQLAlchemy, Prisma or pgx; the options below override it.",
       .url_example = "postgresql://app@localhost:5432/shop",
       .host_doc = "The server's name, address, or the folder of its socket.",
       .password_example = "{{env:PGPASSWORD}}",
       .own = {{.name = "sslmode",
                .type = OptionType::enumeration,
                .doc = "Whether the connection is encrypted and the server's certificate checked.",
-               .values = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}}}};
+               .values = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}},
+              store_schema_option()}};
   add_server_options(spec, bean);
   return spec;
 }
@@ -53,14 +58,21 @@ Result<std::shared_ptr<Database>> make_postgres_from(
   if (Result<void> loaded = load_libraries("postgres"); !loaded) return loaded.error();
   PostgresOptions options;
   read_server_options(name, config, context, options);
-  options.url = url;
+  options.url = libpq_url(url);
+  options.store_schema = config.text("storeSchema");
+  options.creates_schema = context.will_start() && !Checkup::of(context);
+  if (const std::string& schema = options.store_schema;
+      !schema.empty() &&
+      (!is_table_name(schema, {.total_max = 63}) || schema != ascii_lower(without_schema(schema))))
+    return Error(ErrorKind::config, "'" + schema + "' cannot be a storeSchema",
+                 "use small letters, digits and underscores, like drom");
   options.keywords = std::move(keywords);
   if (Result<void> read = read_postgres_login(config, names, context, options); !read)
     return read.error();
   TestDoubles* const doubles = TestDoubles::of(context);
   if (const auto scratch = doubles ? doubles->server(name, "postgres") : std::nullopt) {
     if (!*scratch) return scratch->error();
-    options.url = **scratch;
+    options.url = libpq_url(**scratch);
     options.keywords.clear();
     options.login = {};
   }

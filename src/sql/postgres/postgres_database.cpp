@@ -65,6 +65,17 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
   }
 
   bool behind_pooler() const override { return core_->pooled; }
+  std::string store_schema() const override {
+    return core_->store_schema.empty() ? core_->options.store_schema : core_->store_schema;
+  }
+  std::shared_ptr<Database> sibling(const std::string& database) const override {
+    PostgresOptions options = core_->options;
+    options.keywords.emplace_back("dbname", database);
+    options.pool_size = 1;
+    options.init.clear();
+    options.store_schema.clear();
+    return make_postgres(std::move(options), core_->io, core_->clock, core_->log);
+  }
   async<Result<std::unique_ptr<ReplicationStream>>> replicate() override {
     const std::shared_ptr<PgCore> core = core_;
     if (!core->opened) co_return not_open(name());
@@ -77,9 +88,10 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
     const std::shared_ptr<PgCore> core = core_;
     Result<PgLease> lease = co_await acquire(core);
     if (!lease) co_return lease.error();
-    if (core->options.init.empty()) co_return Result<void>();
     lease->give_back();
-    Result<void> done = co_await run_pg_script(core, core->options.init, PgScript::init);
+    Result<void> done = co_await open_store_schema(core);
+    if (!done || core->options.init.empty()) co_return done;
+    done = co_await run_pg_script(core, core->options.init, PgScript::init);
     if (!done) done.error().what += " (in `init` of data source '" + core->options.name + "')";
     co_return done;
   }

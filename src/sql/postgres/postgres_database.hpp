@@ -16,6 +16,9 @@ namespace drom::sql {
 std::shared_ptr<Database> make_postgres(PostgresOptions options, boost::asio::io_context& io,
                                         Clock& clock, Log& log);
 
+// The URL of a framework in the terms of libpq, for which those of libpq stay as they are.
+std::string libpq_url(const std::string& given);
+
 // Sets `login`, after `url` and `keywords`, and translates JDBC's targetServerType. With a provider and a server on another machine, it
 // turns TLS on, or fails if the settings do without it.
 Result<void> read_postgres_login(const Config& config, credentials::LoginOptions names,

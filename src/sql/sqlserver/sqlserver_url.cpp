@@ -1,6 +1,7 @@
 #include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/sqlserver/sqlserver_database.hpp"
 
 namespace drom::sql {
@@ -57,7 +58,7 @@ class UrlReader {
   Result<void> read_form(std::string_view url) {
     const bool jdbc = url.starts_with("jdbc:");
     if (jdbc) url.remove_prefix(5);
-    if (!url.starts_with("sqlserver://") && !url.starts_with("mssql://"))
+    if (dialect_of_url(url) != Dialect::sqlserver)
       return jdbc ? no_sqlserver_url("it has another scheme") : read_settings(url);
     url.remove_prefix(url.find("//") + 2);
     // A password can have a semicolon, but a user's name cannot.
@@ -85,7 +86,9 @@ class UrlReader {
     while (!url.empty()) {
       std::string_view pair = take_field(url, '&');
       const std::string name = keyword(take_field(pair, '='));
-      const Result<bool> known = set(name, percent_decode(pair));
+      std::string value(pair);
+      if (name == "driver") std::ranges::replace(value, '+', ' ');  // as SQLAlchemy writes it
+      const Result<bool> known = set(name, percent_decode(value));
       if (!known) return known.error();
       if (!*known) return no_sqlserver_url("it has a parameter without a meaning here");
     }

@@ -10,6 +10,14 @@ namespace drom::outbox {
 using sql::Flag;
 using sql::Piece;
 
+struct TenantSql {
+  Piece<0> schemas;    // their names, but for the server's and those of the session
+  Piece<0> databases;  // the same, if they need connections of their own
+  // One of these two keeps a statement from waiting long for a lock.
+  Piece<0> settings;  // for the rest of a transaction
+  Piece<0> select;    // in place of that word
+};
+
 struct OutboxSql {
   static const OutboxSql& of(const Syntax& syntax);
 
@@ -18,6 +26,7 @@ struct OutboxSql {
   Piece<0> trouble_table;
   Piece<3> archive_column;  // {0} of the type {1}, whose COLLATE clause is {2}
   Piece<0> archive_end;     // drom_archived_at, and what follows it
+  Piece<2> archive_like;    // creates the archive {0} without knowing the columns of {1}
   Piece<0> add_column;      // in ALTER TABLE
   Flag adds_computed;       // ALTER TABLE can add a primary key, or a default that is computed
   Piece<0> status_type;     // these three are advice for a foreign table
@@ -81,6 +90,7 @@ struct OutboxSql {
   Piece<0> table_locked;        // returns a row if such a statement waits for an unknown session
   Piece<0> session;             // the word for one
   Piece<1> end_session;
+  sql::Required<const TenantSql*> tenants;  // null: a relay reads one table
 };
 
 extern const OutboxSql kSqliteOutbox, kPostgresOutbox, kMysqlOutbox, kSqlserverOutbox;

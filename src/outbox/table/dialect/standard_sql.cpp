@@ -10,7 +10,7 @@ namespace {
 // assigned while the writer holds its locks. Never uses "id > last", because ids become visible out
 // of order. The blocker's index holds only rows in backoff and parked ones.
 constexpr const char* kOwnRead =
-    R"({with}SELECT t.id, t.bucket, t.event_id, t.key, t.type, t.payload, t.payload_bytes, t.headers,
+    R"({with}SELECT t.id, t.bucket, t.event_id, t.key, t.type, t.payload{text}, t.payload_bytes, t.headers{text},
   t.attempts, t.created_at, {expires_in}, {fingerprint}
 FROM {table} AS t
 WHERE t.status = 'due'{buckets}
@@ -38,8 +38,15 @@ constexpr const char* kOwnFailed = R"(UPDATE {table} AS t
 SET status = m.status, attempts = m.attempts, last_error = m.error,
   next_attempt_at = CASE m.status WHEN 'due' THEN {retry_at} WHEN 'parked' THEN {never} END
 FROM {marks}
-WHERE t.id = m.id AND {fingerprint} = m.fingerprint AND t.status = 'due' AND EXISTS (SELECT 1 FROM drom_lease AS l
+WHERE t.id = m.id AND {fingerprint} = m.fingerprint AND t.status = 'due' AND )";
+constexpr const char* kOwnFence = R"(EXISTS (SELECT 1 FROM drom_lease AS l
   WHERE l.resource = $2{text} AND l.bucket = t.bucket AND l.owner = $3{text} AND l.token = m.token))";
+
+// The fence of a table whose leases are in another database: $2 is the server that has renewed them.
+std::string on_same_server(const Syntax& syntax) {
+  return syntax.fill("$3{text} IS NOT NULL AND $2{text} = concat(" + syntax.stores.server_number() +
+                     ", '')");
+}
 
 constexpr const char* kForeignFailed =
     R"(INSERT INTO drom_trouble AS x (resource, row_id, key, status, attempts, next_attempt_at, last_error)
@@ -65,7 +72,9 @@ void add_standard_mark(const Syntax& syntax, const TableShape& shape, SentPolicy
   std::string where = " WHERE " + mark_condition(syntax, shape);
   if (!shape.foreign() && sent != SentPolicy::archive)
     where = " WHERE " + syntax.in_ids("id", "$1") + " AND status = 'due' AND " +
-            is_leased(syntax, "bucket") + " AND " + was_read(syntax, shape, "");
+            (shape.fenced ? is_leased(syntax, "bucket")
+                          : syntax.fill("$4{bigint} IS NOT NULL AND ") + on_same_server(syntax)) +
+            " AND " + was_read(syntax, shape, "");
   const std::string changes =
       shape.foreign() ? sent_changes(syntax, shape, "")
                       : "status = 'sent', sent_at = " + syntax.now() + ", next_attempt_at = NULL";
@@ -94,7 +103,7 @@ Statements standard_statements(const Syntax& syntax, const TableShape& shape, Se
     out.insert = syntax.fill(
         R"(INSERT INTO {table} (event_id, key, type, payload, payload_bytes, headers, available_at,
   expires_at)
-VALUES (coalesce($1{text}, {uuid}), $2{text}, $3{text}, $4{text}, $5{bytea}, $6{text}, {available},
+VALUES (coalesce($1{text}, {uuid}), $2{text}, $3{text}, $4, $5{bytea}, $6, {available},
   {expires}))",
         {{"table", shape.sql_table},
          {"uuid", syntax.uuid()},
@@ -108,19 +117,21 @@ VALUES (coalesce($1{text}, {uuid}), $2{text}, $3{text}, $4{text}, $5{bytea}, $6{
                  {"fence", parts.fence}});
   add_reads(syntax, shape, read, among_ids(syntax, bucket, "$4"), out);
   add_standard_mark(syntax, shape, sent, out);
-  out.mark_failed = syntax.fill(shape.foreign() ? kForeignFailed : kOwnFailed,
-                                {{"resource", shape.trouble_name()},
-                                 {"key", text_sql(syntax, shape.key, "t")},
-                                 {"retry_at", syntax.after_ms("m.delay")},
-                                 {"never", syntax.never()},
-                                 {"marks", parts.failed_marks},
-                                 {"table", shape.sql_table},
-                                 {"id", id_sql(syntax, shape, "t")},
-                                 {"lookup", lookup_sql(syntax, shape, "t")},
-                                 {"marked", lookup_of(shape, "m.id")},
-                                 {"fingerprint", fingerprint_sql(syntax, shape, "t")},
-                                 {"unsent", still_unsent_sql(syntax, shape, "t")},
-                                 {"bucket", bucket}});
+  out.mark_failed = syntax.fill(
+      shape.foreign() ? kForeignFailed
+                      : kOwnFailed + (shape.fenced ? kOwnFence : on_same_server(syntax)),
+      {{"resource", shape.trouble_name()},
+       {"key", text_sql(syntax, shape.key, "t")},
+       {"retry_at", syntax.after_ms("m.delay")},
+       {"never", syntax.never()},
+       {"marks", parts.failed_marks},
+       {"table", shape.sql_table},
+       {"id", id_sql(syntax, shape, "t")},
+       {"lookup", lookup_sql(syntax, shape, "t")},
+       {"marked", lookup_of(shape, "m.id")},
+       {"fingerprint", fingerprint_sql(syntax, shape, "t")},
+       {"unsent", still_unsent_sql(syntax, shape, "t")},
+       {"bucket", bucket}});
   return out;
 }
 

@@ -22,12 +22,14 @@ async<Result<std::string>> postgres_lacks_create(Database& database, const std::
   const List schema(1, TableName(table).schema);
   const List row = co_await first_row(
       database,
-      "SELECT has_schema_privilege(to_regnamespace(s), 'CREATE'), s FROM coalesce($1::text, "
+      "SELECT has_schema_privilege(to_regnamespace(s), 'CREATE'), s, CASE WHEN NOT has_database_privilege("
+      "current_database(), 'CREATE') THEN 'DATABASE ' || quote_ident(current_database()) END FROM coalesce($1::text, "
       "quote_ident(current_schema()), 'public') AS s",
       schema);
   if (row.empty() || is_yes(row)) co_return std::string();
   const std::string place = "SCHEMA " + row[1].to_text();
   if (!row[0].is_null()) co_return place;
+  if (row[1].raw() == dynamic_cast<Driver&>(database).store_schema()) co_return row[2].to_text();
   co_return Error(ErrorKind::config, "its schema does not exist", "CREATE " + place);
 }
 

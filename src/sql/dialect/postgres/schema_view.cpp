@@ -4,11 +4,14 @@
 namespace drom::sql {
 namespace {
 
-// The path is set for each transaction, which also works behind a pooler.
-class SchemaView final : public Database {
+// The settings are made for each transaction, which also works behind a pooler.
+class SettingsView final : public Database {
  public:
-  SchemaView(Database& database, const std::string& schema)
-      : database_(database), name_("@" + schema) {}
+  SettingsView(Database& database, std::string name, Command settings, std::string before_scripts)
+      : database_(database),
+        name_(std::move(name)),
+        settings_(std::move(settings)),
+        before_scripts_(std::move(before_scripts)) {}
 
   Dialect dialect() const override { return database_.dialect(); }
   const std::string& name() const override { return name_; }
@@ -21,10 +24,7 @@ class SchemaView final : public Database {
   async<Result<std::unique_ptr<Transaction>>> begin_isolated(Isolation level) override {
     Result<std::unique_ptr<Transaction>> begun = co_await database_.begin_isolated(level);
     if (!begun) co_return begun;
-    const List schema(1, Value(name_.substr(1)));
-    const Result<Rows> set = co_await (*begun)->execute(
-        "SELECT set_config('search_path', concat_ws(',', quote_ident($1::text), nullif(current_setting('search_path'), '')), true)",
-        schema);
+    const Result<Rows> set = co_await (*begun)->execute(settings_.sql, settings_.params);
     if (!set) co_return set.error();
     co_return begun;
   }
@@ -44,8 +44,7 @@ class SchemaView final : public Database {
     co_return std::move(rows->front());
   }
   async<Result<void>> script(std::string text) override {
-    return database_.script(
-        "SET LOCAL search_path = " + Syntax::of(dialect()).quoted(name_.substr(1)) + ";" + text);
+    return database_.script(before_scripts_ + text);
   }
 
   // The processes of that schema find a change at their next poll.
@@ -58,12 +57,24 @@ class SchemaView final : public Database {
  private:
   Database& database_;
   std::string name_;
+  Command settings_;
+  std::string before_scripts_;
 };
 
 }  // namespace
 
 std::shared_ptr<Database> in_schema(Database& database, const std::string& schema) {
-  return std::make_shared<SchemaView>(database, schema);
+  Command path{
+      "SELECT set_config('search_path', concat_ws(',', quote_ident($1::text), nullif(current_setting('search_path'), '')), true)",
+      {schema}};
+  return std::make_shared<SettingsView>(
+      database, "@" + schema, std::move(path),
+      "SET LOCAL search_path = " + kPostgres.quoted(schema) + ";");
+}
+
+std::shared_ptr<Database> with_settings(Database& database, std::string settings) {
+  return std::make_shared<SettingsView>(database, database.name(), Command{std::move(settings), {}},
+                                        "");
 }
 
 }  // namespace drom::sql

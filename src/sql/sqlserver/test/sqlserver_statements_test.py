@@ -27,7 +27,7 @@ OTHER_FILES = re.compile(r"/(postgres|mysql|sqlite|test)/|_test\.|_fixture\.")
 NOT_SENT: dict[str, tuple[str, ...]] = {
     # PostgreSQL
     **dict.fromkeys(("src/outbox/table/log_", "src/outbox/table/cdc_", "src/outbox/relay/cdc_", "src/outbox/relay/standby_"), ("",)),
-    "src/connectors/outbox/outbox_checkup": ("pg_", "ON DATABASE"),
+    "src/connectors/outbox/outbox_checkup": ("pg_", "ON DATABASE", "REPLICATION"),
     "src/outbox/operate/outbox_work": ("AS uuid",),
     "src/outbox/relay/recent_sends": ("{log}",),
     "src/outbox/table/subscribers": ("\nDROP",),
@@ -38,12 +38,13 @@ NOT_SENT: dict[str, tuple[str, ...]] = {
     "src/saga/operate/work_lists": ("rowid",),
     "src/sql/relay_lock": ("pragma_",),
     # Several other databases
-    **dict.fromkeys(("src/outbox/table/dialect/standard_sql", "src/outbox/relay/blocked_rows"), ("",)),
+    **dict.fromkeys(("src/outbox/table/dialect/standard_sql", "src/outbox/relay/blocked_rows", "src/outbox/relay/tenants/"), ("",)),
     "src/durable/work_rows": ("(due_at, seq)",),
     "src/outbox/operate/work_pages": ("NOT NULL AND t.status",),
     "src/sql/dialect/table": ("IF NOT EXISTS",),
     "src/sql/leases": ("SELECT l.bucket",),
     # Examples and advice
+    "src/connectors/outbox/outbox_spec": ("customers",),
     "src/connectors/platform_http/platform_http": ("DELETE, TRACE",),
     "src/sql/beans": ("orders",),
     "src/sql/checkup/": ("GRANT ",),

@@ -189,6 +189,16 @@ std::string my_add_value(ColumnKind /*kind*/, const std::string& column,
 
 }  // namespace
 
+constexpr TenantSql kMysqlTenants = {
+    .schemas =
+        "SELECT schema_name FROM information_schema.schemata WHERE schema_name NOT IN ('mysql', "
+        "'sys', 'information_schema', 'performance_schema', coalesce(database(), ''))",
+    .databases = "",
+    .settings = "",
+    .select =
+        "/*M! SET STATEMENT max_statement_time = 0.3 FOR */ SELECT /*+ MAX_EXECUTION_TIME(300) */",
+};
+
 constexpr OutboxSql kMysqlOutbox = {
     // MySQL has no partial indexes. (status, id) gives the due rows in order, and `waiting_key` is
     // null, and so free to skip, for rows that block no other. A generated column cannot refer to an
@@ -237,6 +247,7 @@ constexpr OutboxSql kMysqlOutbox = {
         "drom_archived_at timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)\n  /*!80023 , "
         "drom_archive_id bigint NOT NULL AUTO_INCREMENT INVISIBLE PRIMARY KEY */\n) ENGINE=InnoDB "
         "CHARACTER SET utf8mb4 COLLATE utf8mb4_bin",
+    .archive_like = "",
     .add_column = "ADD COLUMN",
     .adds_computed = true,
     .status_type = "varchar(20)",
@@ -307,6 +318,7 @@ WHERE locate($1, a.trx_query) > 0 ORDER BY b.trx_started LIMIT 1)",
         "locate($1, info) > 0 LIMIT 1",
     .session = "session",
     .end_session = "KILL {0}",
+    .tenants = &kMysqlTenants,
 };
 
 }  // namespace drom::outbox

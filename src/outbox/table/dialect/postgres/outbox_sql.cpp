@@ -8,7 +8,7 @@ std::string read_ahead_statement(const Syntax& syntax, const TableShape& shape) 
   const std::string fingerprint = fingerprint_sql(syntax, shape, "t");
   const sql::OneMoment& now = syntax.one_moment;
   const std::string text =
-      R"(SELECT id, bucket, event_id, key, type, payload, payload_bytes, headers, attempts, created_at,
+      R"(SELECT id, bucket, event_id, key, type, payload::text, payload_bytes, headers::text, attempts, created_at,
   {expires_in}, {fingerprint}
 FROM (SELECT t.*, sum(coalesce(octet_length(t.payload::text), 0)
     + coalesce(octet_length(t.payload_bytes), 0) + coalesce(octet_length(t.headers::text), 0))
@@ -94,6 +94,19 @@ std::string pg_add_value(ColumnKind kind, const std::string& column, const std::
 
 }  // namespace
 
+constexpr TenantSql kPostgresTenants = {
+    .schemas =
+        "SELECT nspname::text FROM pg_namespace WHERE nspname !~ '^pg_|^information_schema$' AND "
+        "nspname <> ALL (current_schemas(false))",
+    .databases =
+        "SELECT datname::text FROM pg_database WHERE NOT datistemplate AND datname NOT IN "
+        "('postgres', current_database())",
+    .settings =
+        "SELECT set_config('lock_timeout', '100', true), set_config('enable_seqscan', 'off', true), "
+        "set_config('enable_bitmapscan', 'off', true), set_config('jit', 'off', true)",
+    .select = "SELECT",
+};
+
 constexpr OutboxSql kPostgresOutbox = {
     .table = R"(CREATE TABLE IF NOT EXISTS {0} (
   id bigserial PRIMARY KEY,
@@ -133,6 +146,8 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
 )",
     .archive_column = "{0} {1}",
     .archive_end = "drom_archived_at timestamptz NOT NULL DEFAULT now()\n)",
+    .archive_like =
+        "CREATE TABLE IF NOT EXISTS {0} AS SELECT *, now() AS drom_archived_at FROM {1} WITH NO DATA;\nALTER TABLE {0} ALTER drom_archived_at SET DEFAULT now();\n",
     .add_column = "ADD COLUMN",
     .adds_computed = true,
     .status_type = "text",
@@ -206,6 +221,7 @@ ORDER BY b.xact_start LIMIT 1)",
     .table_locked = "",
     .session = "process",
     .end_session = "SELECT pg_terminate_backend({0})",
+    .tenants = &kPostgresTenants,
 };
 
 }  // namespace drom::outbox

@@ -71,6 +71,7 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .archive_column = "{0} {1}",
     .archive_end =
         "drom_archived_at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now'))\n)",
+    .archive_like = "",
     .add_column = "ADD COLUMN",
     .adds_computed = false,
     .status_type = "TEXT",
@@ -128,6 +129,7 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .table_locked = "",
     .session = "",
     .end_session = "",
+    .tenants = nullptr,
 };
 
 }  // namespace drom::outbox

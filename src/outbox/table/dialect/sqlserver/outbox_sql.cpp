@@ -193,6 +193,7 @@ END;
 )",
     .archive_column = "{0} {1}{2} NULL",
     .archive_end = "drom_archived_at datetime2 NOT NULL DEFAULT sysutcdatetime()\n)",
+    .archive_like = "",
     .add_column = "ADD",
     .adds_computed = true,
     .status_type = "nvarchar(20)",
@@ -255,6 +256,7 @@ WHERE r.blocking_session_id > 0 AND charindex($1, a.text) > 0 ORDER BY r.wait_ti
     .table_locked = "",
     .session = "session",
     .end_session = "KILL {0}",
+    .tenants = nullptr,
 };
 
 }  // namespace drom::outbox

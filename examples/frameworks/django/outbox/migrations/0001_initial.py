@@ -1,0 +1,10 @@
+from pathlib import Path
+
+from django.db import migrations
+
+
+class Migration(migrations.Migration):
+    operations = [
+        migrations.RunSQL(Path(__file__).with_suffix(".sql").read_text(), "DROP TABLE outbox_events"),
+        migrations.CreateModel("Event", fields=[], options={"managed": False, "db_table": "outbox_events"}),
+    ]

@@ -1,0 +1,24 @@
+routes: commands.yaml
+properties: { database: "sqlite:///{{test.dir}}/app.db" }
+tests:
+  - name: rows start and signal sagas, whose outcomes reach the application's table
+    do:
+      - sql: |
+          CREATE TABLE trips (id TEXT, state TEXT);
+          INSERT INTO trips (id) VALUES ('t1'), ('t2');
+          INSERT INTO outbox_commands (key, type, payload) VALUES
+            ('t1', 'book', '{"to": "Oslo"}'), ('t2', 'book', '{}'), ('t1', 'approve', '{"by": "ada"}');
+      - advance: 11m
+    expect:
+      sql: [{ query: SELECT state FROM trips ORDER BY id, rows: [booked, cancelled] }]
+      mocks: { "log:book-flight": { count: 2 }, "log:cancel-flight": { count: 1 } }
+  - name: rows set and cancel timers
+    do:
+      - sql: |
+          CREATE TABLE trips (id TEXT, reminded INTEGER DEFAULT 0);
+          INSERT INTO trips (id) VALUES ('t1'), ('t2');
+          INSERT INTO outbox_commands (key, type, payload) VALUES
+            ('t1', 'remind', '{"after": "3m"}'), ('t2', 'remind', '{"after": "3m"}'), ('t1', 'forget', '{}');
+      - advance: 4m
+    expect:
+      sql: [{ query: SELECT reminded FROM trips ORDER BY id, rows: [0, 1] }]
