@@ -14,7 +14,7 @@ std::string own_view(const Syntax& syntax, const TableShape& shape, const std::s
   return syntax.fill(R"((SELECT t.id, t.event_id, {key}, t.type,
   CASE WHEN t.status = 'due' AND ({backoff} OR {later}) THEN 'waiting' ELSE t.status END AS state,
   t.attempts, t.created_at, t.available_at, t.next_attempt_at, t.sent_at, t.last_error, t.bucket,
-  t.headers, t.payload, t.payload_bytes{more} FROM {table} AS t{where}))",
+  t.headers{text}, t.payload{text}, t.payload_bytes{more} FROM {table} AS t{where}))",
                      {{"backoff", future(syntax, "t.next_attempt_at")},
                       {"later", future(syntax, "t.available_at")},
                       {"table", shape.sql_table},
