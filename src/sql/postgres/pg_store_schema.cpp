@@ -1,4 +1,6 @@
 // Finds or creates the store schema (sql/schemas.hpp) when a data source opens.
+#include <algorithm>
+
 #include "sql/dialect/syntax.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/schemas.hpp"
