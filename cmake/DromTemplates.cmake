@@ -9,6 +9,7 @@ block()
       "customer-webhooks|customer_webhooks|webhooks to endpoints that customers manage on a page"
       "saga|booking|a booking as a durable saga, with compensations, an approval and a deadline"
       "rest-api|rest_api|a REST API on a table, with validation and idempotency keys"
+      "table-capture|table_capture|a second table that follows a table in PostgreSQL"
       "cpp|quickstart_cpp|the outbox service as a C++ program, with CMake")
     string(REPLACE "|" ";" row "${row}")
     list(POP_FRONT row name example about)

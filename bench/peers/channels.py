@@ -32,8 +32,8 @@ def plain(number: int) -> str:
 
 
 class Topic:
-    def __init__(self, body: Callable[[int], str] = plain) -> None:
-        self.name = "peers-" + uuid.uuid4().hex[:8]
+    def __init__(self, body: Callable[[int], str] = plain, suffix: str = "") -> None:
+        self.name = "peers-" + uuid.uuid4().hex[:8] + suffix
         self.bodies = [body(number).encode() for number in range(KEYS)]
         admin().create_topics([NewTopic(self.name, PARTITIONS)])[self.name].result()
         time.sleep(0.3)  # until the broker leads the partitions

@@ -12,11 +12,13 @@ import commits
 import distance
 import in_memory
 import libraries
+import tables
 import watching
 import web
 from results import HEADER, Race, chart
 
-RACES = {**in_memory.RACES, **libraries.RACES, **web.RACES, **commits.RACES, **brokers.RACES, **distance.RACES, **watching.RACES}
+RACES = {**in_memory.RACES, **libraries.RACES, **web.RACES, **commits.RACES, **brokers.RACES, **tables.RACES, **distance.RACES,
+         **watching.RACES}
 
 
 def main() -> int:

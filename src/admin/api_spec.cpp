@@ -45,7 +45,7 @@ constexpr Shape kShapes[] = {
     {"Stores", "now:int, countMax:int, stores:[Store], problems:[text]"},
     {"Store",
      "id, kind, name, source, actions:[Action], targets:[text], counts:Counts, "
-     "atLeast:[Phase], oldest:time, trouble"},
+     "atLeast:[Phase], oldest:time, note, trouble"},
     {"Action", "name, phases:[Phase], destroys:bool, offered:bool"},
     {"Counts",
      "open:int, scheduled:int, due:int, running:int, retrying:int, parked:int, dead:int, done:int"},

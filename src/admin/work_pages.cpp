@@ -47,6 +47,7 @@ Value store_json(const NamedStore& store, const work::Counts& counts, std::strin
                {"counts", by_phase},
                {"atLeast", at_least},
                {"oldest", json_time(counts.oldest)},
+               {"note", valid_utf8(counts.note)},
                {"trouble", std::move(trouble)}});
 }
 

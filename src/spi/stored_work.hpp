@@ -54,6 +54,7 @@ struct Counts {
   std::array<bool, kPhases> partial{};  // rows that were not read can be of this phase
   std::optional<WallTime> oldest{};     // since when a due, running or retrying item should move
   std::string trouble{};                // why nothing moves, such as "no relay holds a lease"
+  std::string note{};                   // what else an operator wants to know, as one line
 };
 
 // What an item waits for.

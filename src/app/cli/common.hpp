@@ -77,6 +77,7 @@ int read_inputs(const FileOptions& options, Inputs& out);
 // the verb was called.
 void add_run(CLI::App& app, int& exit_code);
 void add_init(CLI::App& app, int& exit_code);
+void add_import_debezium(CLI::App& app, int& exit_code);
 void add_doctor(CLI::App& app, int& exit_code);
 void add_ddl(CLI::App& app, int& exit_code);
 void add_validate(CLI::App& app, int& exit_code);

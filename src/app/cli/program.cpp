@@ -51,7 +51,8 @@ int check_verbs(const CLI::App& app, int argc, char** argv) {
 void group_by_task(CLI::App& app) {
   using Names = std::vector<const char*>;
   for (const auto& [task, names] :
-       {std::pair{"Write routes", Names{"init", "validate", "eval", "doc", "schema"}},
+       {std::pair{"Write routes",
+                  Names{"init", "import-debezium", "validate", "eval", "doc", "schema"}},
         {"Test them", {"test", "prove"}},
         {"Run them", {"run", "doctor", "ddl", "version"}},
         {"See what happens", {"console", "health", "ps", "status", "top", "trace"}},
@@ -80,6 +81,7 @@ int run_program(int argc, char** argv) {
   app.set_version_flag("--version", kVersion);
   int exit_code = kOk;
   add_init(app, exit_code);
+  add_import_debezium(app, exit_code);
   add_validate(app, exit_code);
   add_eval(app, exit_code);
   add_doc(app, exit_code);

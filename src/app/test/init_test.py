@@ -14,7 +14,7 @@ from service import PATIENCE_S, Service, data_folder, free_port
 PROGRAM = ""
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
 TEMPLATES = {"outbox": "quickstart", "webhooks": "webhooks", "customer-webhooks": "customer_webhooks", "saga": "booking",
-             "rest-api": "rest_api", "cpp": "quickstart_cpp"}
+             "rest-api": "rest_api", "table-capture": "table_capture", "cpp": "quickstart_cpp"}
 
 
 class Case(unittest.TestCase):
@@ -52,8 +52,10 @@ class Init(Case):
                 self.assertIn("$schema=drom.schema.json", "".join(written.values()))
                 self.assertIn("$schema", json.loads(written["drom.schema.json"]))
                 self.assertNotIn("warning", self.drom("validate", project))
-                self.assertIn("no problems found", self.drom("doctor", project, "-D", "drom.http.port=0", "--stub", "webhook"))
                 self.drom("test", project)
+                if name == "table-capture":  # the test of its connector runs it on a server
+                    continue
+                self.assertIn("no problems found", self.drom("doctor", project, "-D", "drom.http.port=0", "--stub", "webhook"))
                 self.assertEqual(self.start(project).terminate(), 0)
 
     def test_a_relay_for_each_choice(self):

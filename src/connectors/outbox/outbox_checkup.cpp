@@ -6,6 +6,7 @@
 #include "outbox/operate/admin.hpp"
 #include "outbox/relay/standby_wait.hpp"
 #include "outbox/relay/tenants/tenants.hpp"
+#include "outbox/table/cdc_checkup.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/check.hpp"
 #include "outbox/table/log_sql.hpp"
@@ -128,31 +129,6 @@ async<> check_columns(sql::Database& database, const OutboxOptions& options, Fin
   }
 }
 
-async<> check_slot(sql::Database& database, const std::string& name, Findings& out) {
-  const Result<std::optional<SlotState>> state = co_await slot_state(database, name);
-  const std::string slot = "the replication slot " + name;
-  if (!state) {
-    out.skip(slot + ": " + state.error().what);
-  } else if (!*state) {
-    const List room = co_await sql::first_row(
-        database,
-        "SELECT current_setting('max_replication_slots')::integer - count(*) FROM "
-        "pg_replication_slots");
-    if (!room.empty() && sql::integer(room[0]) <= 0)
-      out.error(
-          ailment::kSetting, "the server has no room for " + slot,
-          "raise max_replication_slots and restart the server, or drop a slot without a reader");
-  } else if ((*state)->foreign) {
-    out.error(ailment::kSetting, slot + " is of another database or plugin",
-              "choose another name with `slot`");
-  } else if ((*state)->lost) {
-    out.warning(ailment::kSetting, slot + " is lost: the server has removed log that it needs",
-                "the relay makes it anew; raise max_slot_wal_keep_size to avoid this");
-  } else {
-    out.ok(slot + " retains " + std::to_string((*state)->lag >> 20) + " MiB");
-  }
-}
-
 // It takes the right to create in the database, and the ownership of the table.
 async<> check_may_publish(sql::Database& database, const OutboxOptions& options, std::string ddl,
                           Findings& out) {
@@ -175,14 +151,10 @@ async<> check_may_publish(sql::Database& database, const OutboxOptions& options,
 }
 
 async<> check_cdc(sql::Database& database, const OutboxOptions& options, Findings& out) {
-  const Result<List> facts = co_await read_cdc_server(database);
-  if (!facts) co_return out.skip("mode=cdc: " + facts.error().what);
-  const std::vector<Error> problems = cdc_server_problems(*facts);
-  for (const Error& problem : problems) out.error(ailment::kSetting, problem.what, problem.hint);
-  if (const std::optional<Error> risk = cdc_server_warning(*facts))
-    out.warning(ailment::kSetting, risk->what, risk->hint);
+  const List facts = co_await check_cdc_server(database, "mode=cdc", out);
+  if (facts.empty()) co_return;
   const std::string slot =
-      options.cdc.slot.empty() ? default_slot(*facts, options.table) : options.cdc.slot;
+      options.cdc.slot.empty() ? default_slot(facts, options.table) : options.cdc.slot;
   co_await check_slot(database, slot, out);
   const Result<void> published =
       co_await prepare_publication(database, options.table, options.cdc.publication, false);
@@ -191,13 +163,6 @@ async<> check_cdc(sql::Database& database, const OutboxOptions& options, Finding
   } else if (!published) {
     out.error(ailment::kMissing, published.error().what, published.error().hint);
   }
-  if (!problems.empty()) co_return;
-  const Result<std::unique_ptr<sql::ReplicationStream>> stream = co_await database.replicate();
-  if (stream)
-    out.ok("can stream the write-ahead log");
-  else
-    out.error(ailment::kSetting, "no session for replication: " + stream.error().what,
-              "connect to the server itself and not to a pooler; check max_wal_senders");
 }
 
 async<> check_standbys(sql::Database& database, int64_t wanted, Findings& out) {

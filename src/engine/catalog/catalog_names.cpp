@@ -20,6 +20,7 @@ constexpr std::string_view kComponents = R"(
   controlbus Control Bus
   cron Cron
   dataset Dataset
+  debezium-postgres Debezium PostgreSQL Connector
   direct Direct
   exec Exec
   file File
@@ -122,9 +123,9 @@ constexpr std::string_view kComponents = R"(
   rocketmq RocketMQ
 > use [outbox], which relays the rows of a table
   debezium-mysql Debezium MySQL Connector
-  debezium-postgres Debezium PostgreSQL Connector
-  pg-replication-slot PostgreSQL Replication Slot
   pgevent PostgreSQL Event
+> use [debezium-postgres]
+  pg-replication-slot PostgreSQL Replication Slot
 > use [kafka] behind Debezium Server
   debezium-db2 Debezium DB2 Connector
   debezium-mongodb Debezium MongoDB Connector

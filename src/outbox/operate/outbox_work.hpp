@@ -25,6 +25,7 @@ struct WorkTable {
   SentPolicy sent = SentPolicy::mark;
   std::optional<milliseconds> retention{};
   sql::Database* tenant_leases = nullptr;  // of the relay, if the table is a tenant's
+  std::function<async<Result<void>>(work::Counts&)> add_counts{};  // see KnownOutbox
 };
 
 // Follows the table in the name of those leases.

@@ -124,6 +124,7 @@ async<Result<Stores>> stores_of(sql::Database& database, Clock& clock, Outbox ou
   take_reader(outbox.readers.empty() ? nullptr : &outbox.readers.front(), main);
   if (!outbox.reader("")) main.target.clear();
   main.sends = outbox.sends;
+  main.add_counts = outbox.known.add_counts;
   std::vector<WorkTable> tables{main};
   for (const std::string& name : main.subscribers) {
     tables.push_back({own_shape(subscriber_table(table, name)), main.name + "." + name, true});

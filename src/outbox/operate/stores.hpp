@@ -19,6 +19,7 @@
 #include "drom/rt/clock.hpp"
 #include "drom/spi/build_context.hpp"
 #include "outbox/table/shape.hpp"
+#include "spi/stored_work.hpp"
 
 namespace drom::outbox {
 
@@ -27,6 +28,8 @@ struct KnownOutbox {
   std::string name;
   TableShape shape;                      // not resolved
   std::optional<size_t> trace_column{};  // an index in TableShape::extras
+  // For a table that holds the failed rows of another log.
+  std::function<async<Result<void>>(work::Counts&)> add_counts{};
 };
 
 // What the route that reads an outbox or a subscriber's table adds to that.

@@ -416,6 +416,9 @@ async<Result<work::Counts>> OutboxWork::count() {
     const Result<bool> runs = co_await relay_runs(lane.in_log);
     if (runs && !*runs) out.trouble = "no relay holds a lease";
   }
+  Result<void> added;
+  if (table_.add_counts) added = co_await table_.add_counts(out);
+  if (!added) co_return added.error();
   co_return out;
 }
 

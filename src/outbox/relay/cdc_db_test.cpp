@@ -325,7 +325,7 @@ INSTANTIATE_TEST_SUITE_P(Modes, CdcModeDb, ::testing::Values(Mode::cdc), mode_na
 
 TEST(CdcSlot, ServersThatCannotTellAreRefusedWithTheCure) {
   const auto refusal = [](List facts) {
-    const std::vector<Error> all = cdc_server_problems(facts);
+    const std::vector<Error> all = cdc_server_problems(facts, "mode=cdc");
     return all.empty() ? Result<void>() : all.front();
   };
   EXPECT_TRUE(refusal({"logical", "db", false, true, "me", int64_t{150018}}).ok());

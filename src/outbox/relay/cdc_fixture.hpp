@@ -11,8 +11,9 @@ class CutStream final : public sql::ReplicationStream {
  public:
   CutStream(std::unique_ptr<sql::ReplicationStream> inner, size_t every, int& cuts)
       : inner_(std::move(inner)), left_(every), cuts_(cuts) {}
-  async<Result<void>> start(std::string slot, std::string publication) override {
-    Result<void> started = co_await inner_->start(std::move(slot), std::move(publication));
+  async<Result<void>> start(std::string slot, std::string publication,
+                            sql::WalContent content) override {
+    Result<void> started = co_await inner_->start(std::move(slot), std::move(publication), content);
     co_return started;
   }
   async<Result<std::vector<sql::WalEvent>>> read(size_t, milliseconds timeout) override {

@@ -156,6 +156,7 @@ void StreamRows::take(std::vector<sql::WalEvent> events, Out& out) {
         }
         if (event.prefix == prefix_ && is_new()) out.rows.rows.push_back(message(event));
         break;
+      default: break;  // not in a stream of inserts
     }
   }
   if (!in_transaction_ && place_.lsn > start_.place.lsn) out.rows.end = here();

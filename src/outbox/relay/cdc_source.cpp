@@ -34,8 +34,6 @@ constexpr milliseconds kSyncEvery{1'000};  // while rows come
 // Reconnect after this many heartbeat intervals without any data.
 constexpr int kSilentBeats = 3;
 constexpr milliseconds kPlaceEvery{5'000};
-// The server looks up the publication in the catalog as of the slot's position.
-constexpr std::string_view kUndefinedObject = "42704";
 
 class CdcSource final : public LogSource {
  public:
@@ -168,7 +166,7 @@ class CdcSource final : public LogSource {
       failures_ = 0;
     }
     if (now - connecting_since_ >= kPatience) poll(error.message());
-    if (error.type == kUndefinedObject && slot_ready_before) {
+    if (error.type == kYoungerPublication && slot_ready_before) {
       log_.error(options_.uri,
                  "replication slot " + cdc_.slot +
                      " is older than its publication and is made anew: " + error.message());
@@ -221,7 +219,8 @@ class CdcSource final : public LogSource {
     if (!*ready) co_return;
     Result<std::unique_ptr<sql::ReplicationStream>> stream = co_await database_.replicate();
     Result<void> started = stream ? Result<void>() : Result<void>(stream.error());
-    if (started) started = co_await (*stream)->start(cdc_.slot, cdc_.publication);
+    if (started)
+      started = co_await (*stream)->start(cdc_.slot, cdc_.publication, sql::WalContent::inserts);
     if (!started) {
       broken(started.error());
       co_return;

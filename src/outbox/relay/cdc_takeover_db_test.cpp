@@ -9,8 +9,9 @@ class NotingStream final : public sql::ReplicationStream {
  public:
   NotingStream(std::unique_ptr<sql::ReplicationStream> inner, bool& started)
       : inner_(std::move(inner)), started_(started) {}
-  async<Result<void>> start(std::string slot, std::string publication) override {
-    Result<void> started = co_await inner_->start(std::move(slot), std::move(publication));
+  async<Result<void>> start(std::string slot, std::string publication,
+                            sql::WalContent content) override {
+    Result<void> started = co_await inner_->start(std::move(slot), std::move(publication), content);
     started_ = true;
     co_return started;
   }

@@ -54,7 +54,7 @@ class ClaimWork {
       if (shape_.counts_events() && r_.options.standbys_min == 0)
         warnings.push_back(counter_warning(r_.database.dialect(), shape_));
       for (const Error& warning : warnings) r_.log.warn(r_.options.uri, warning.message());
-    } else if (first && !r_.options.is_queue) {
+    } else if (first && !r_.options.is_queue && !r_.options.other_log) {
       unread_ = co_await unread_tables(r_, r_.options.table);
     }
     StoreOptions store = store_options();
@@ -119,6 +119,7 @@ class ClaimWork {
 
   Result<Exchange> restore(RelayRow row) {
     if (tenants_) return tenants_->restore(std::move(row));
+    if (r_.options.other_log) return r_.options.other_log.restore(std::move(row));
     recent_.note(row, store_->serial());
     if (!r_.options.foreign) return outbox::restore(std::move(row));
     return restore_foreign(shape_, r_.options.foreign->event, std::move(row));

@@ -8,6 +8,7 @@
 //   unpack(row), restore(row)                          from a row of the machine to an exchange
 //   leased()                                           whether rows may be sent now
 //   copy_done(receipts)                                log only: to the subscribers
+//   trouble()                                          log only: see LogSource
 //   sample(), describe(stats)                          metrics; sample() returns the next delay
 #pragma once
 
@@ -110,6 +111,11 @@ class RelayDriver final : public RelayConsumer, public HoldAware {
       if (!batch.empty()) break;
       const size_t allowed = r_.crashes.allowed(max, r_.machine().in_flight());
       const bool found = allowed > 0 && take(allowed, batch);
+      if (!found && trouble()) {
+        troubled_ = true;
+        co_return *trouble();
+      }
+      if (std::exchange(troubled_, false) && !found) break;  // tells the engine that it has ended
       if (!found) co_await rows_->wait(milliseconds::max());
       if (!batch.empty() && r_.crashes.armed()) co_await guard(batch);
     }
@@ -223,7 +229,13 @@ class RelayDriver final : public RelayConsumer, public HoldAware {
   // Has its own task because the others can hang in the database.
   async<Result<milliseconds>> watch() {
     r_.monitor.watch(r_.machine().in_flight());
+    if (trouble()) rows_->ring();
     co_return kWatchEvery;
+  }
+
+  const Error* trouble() const {
+    if constexpr (Work::kReadsLog) return work_.trouble();
+    return nullptr;
   }
 
   OutboxStats stats() const {
@@ -302,6 +314,7 @@ class RelayDriver final : public RelayConsumer, public HoldAware {
   PeriodicTask sample_;
   PeriodicTask watch_;
   std::optional<HeldRows> held_;  // only when Work reads a log
+  bool troubled_ = false;
 };
 
 }  // namespace drom::outbox

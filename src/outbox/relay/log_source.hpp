@@ -73,6 +73,8 @@ class LogSource {
   virtual async<logs::Rows> next(int64_t token, size_t max);
   virtual void interrupt() {}
   virtual void describe(OutboxStats&) const {}
+  // Why it cannot read, although it has the lease. The route reports it as the error of its source.
+  virtual const Error* trouble() const { return nullptr; }
 };
 
 std::unique_ptr<LogSource> make_log_tables(sql::Database& database, Clock& clock, Log& log,

@@ -13,35 +13,28 @@
 #include <string>
 #include <vector>
 
-#include "outbox/relay/log_source.hpp"
-#include "outbox/table/log_sql.hpp"
+#include "outbox/relay/checkpoints.hpp"
 
 namespace drom::outbox {
 
 class LogTables final : public LogSource {
  public:
-  // A checkpoint of delivery.
-  struct Mark {
-    std::string s1 = kNothing;
-    std::string s2;  // empty: none; else rows up to last_id that are visible in it, too
-    int64_t last_id = 0;
-    StreamPlace place;  // 0: never read from the stream
-  };
+  using Mark = Checkpoints::Mark;
 
   LogTables(sql::Database& database, Clock& clock, Log& log, LogOptions options);
 
   async<Result<void>> open() override;
   async<logs::LeaseAnswer> lease(LogLease request, Error* failure) override;
   async<logs::TripAnswer> trip(LogTrip trip, Error* failure) override;
-  async<Result<void>> release() override;
+  async<Result<void>> release() override { return checkpoints_.release(); }
   async<SteadyTime> maintain() override;
   sql::Command history_guard(int64_t token) const override {
-    return {statements_.same_history, {token == generation_ ? identity_ : ""}};
+    return checkpoints_.history_guard(token);
   }
 
   // When the generation changes, the stream must restart from mark().
-  int64_t generation() const { return generation_; }
-  bool loaded() const { return !fresh_; }  // mark() is that of the generation
+  int64_t generation() const { return checkpoints_.generation(); }
+  bool loaded() const { return !checkpoints_.fresh(); }  // mark() is that of the generation
   const Mark& mark() const { return mark_; }
   // Rows visible in this snapshot were read from the tables or precede the last sync point.
   const std::string& read_to() const { return s1_; }
@@ -53,9 +46,7 @@ class LogTables final : public LogSource {
     friend auto operator<=>(const SyncPoint&, const SyncPoint&) = default;
   };
   void synchronized(SyncPoint at, std::string snapshot);
-  sql::Command guard() const {
-    return {statements_.guard, {resource_, options_.owner, token_, identity_}};
-  }
+  sql::Command guard() const { return checkpoints_.guard(); }
 
  private:
   // Between two snapshots. A null s2 stands for "now".
@@ -79,41 +70,29 @@ class LogTables final : public LogSource {
     int next = -1;  // the first empty one
   };
 
-  async<Result<bool>> take_lease(bool load);
-  List owner_params() const { return {resource_, options_.owner}; }
   async<Result<void>> load(logs::LeaseAnswer& answer);
   async<> ask_system();
   void resume(Mark mark);
-  async<Result<bool>> repair(std::string system, logs::LeaseAnswer& answer, Mark& mark);
+  async<Result<bool>> repair(logs::LeaseAnswer& answer, Mark& mark);
 
   Mark mark_of(const LogPosition& position) const;
-  void add_checkpoint(const LogTrip& trip, std::vector<sql::Command>& commands) const;
-  sql::Command mark_command(uint64_t serial, const Mark& mark) const;
   void checkpointed(const LogTrip& trip);
   sql::Command read(size_t max) const;
   bool take_rows(sql::Rows rows, size_t max, logs::Rows& out);
   bool take_page(std::vector<List> rows, size_t max, logs::Rows& out);
   LogRow row(List columns) const;
 
-  async<Result<std::unique_ptr<sql::Transaction>>> begin_guarded(std::string lock);
   async<> begin_round();
   async<> turn_to(int slot);
-  async<> trim_marks();
   async<bool> truncate(int slot);
 
   sql::Database& database_;
   Clock& clock_;
   Log& log_;
   LogOptions options_;
-  std::string resource_;
   LogStatements statements_;
-  bool held_ = false;  // the lease, as far as we know
-  int64_t token_ = 0;  // in the database
-  std::string identity_;
-  std::string system_;  // empty: unknown
-  // The token that the machine sees. It changes when reading must restart at the checkpoint.
-  int64_t generation_ = 0;
-  bool fresh_ = false;         // of a generation that has not been loaded yet
+  Checkpoints checkpoints_;
+  std::string system_;         // empty: unknown
   Mark mark_;                  // the last checkpoint
   std::deque<Batch> batches_;  // read, not yet checkpointed
   uint64_t number_ = 0;

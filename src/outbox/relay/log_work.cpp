@@ -55,7 +55,8 @@ class LogWork {
         r_.log.warn(r_.options.uri, risk->message());
     }
     owner_ = r_.rng.uuid() + " " + process_name();
-    source_ = r_.options.mode == Mode::cdc
+    source_ = r_.options.other_log ? r_.options.other_log.make_source(log_options())
+              : r_.options.mode == Mode::cdc
                   ? make_cdc_source(r_.database, r_.clock, r_.log, log_options(), r_.options.cdc)
                   : make_log_tables(r_.database, r_.clock, r_.log, log_options());
     co_return co_await source_->open();
@@ -119,10 +120,12 @@ class LogWork {
   Result<Exchange> restore(RelayRow row) {
     if (row.columns[kColLater].is_text())
       return Error(ErrorKind::data, std::string(row.columns[kColLater].raw()));
+    if (r_.options.other_log) return r_.options.other_log.restore(std::move(row));
     recent_.note(row);
     return outbox::restore(std::move(row));
   }
 
+  const Error* trouble() const { return source_ ? source_->trouble() : nullptr; }
   bool leased() const { return r_.machine().leads(r_.clock.steady()); }
 
   // A row that cannot be copied fails. A failed row is copied too, because it can be dead at once;
@@ -155,7 +158,7 @@ class LogWork {
 
   // A relay on standby leaves the counting to the leader.
   async<Result<milliseconds>> sample() {
-    if (r_.machine().leads(r_.clock.steady())) {
+    if (r_.machine().leads(r_.clock.steady()) && !r_.options.other_log) {
       Result<std::optional<LogStatus>> found =
           co_await log_status(r_.database, r_.options.table, kLagRows);
       if (found && *found && !r_.closing) keep(**found);
@@ -248,7 +251,8 @@ class LogWork {
     logs::TripAnswer answer = co_await source_->trip(std::move(trip), &failure);
     r_.monitor.locks.ends(answer.ok);
     answer_waits_ = true;
-    if (answer.ok && !r_.options.distributes && (checkpoint || !answer.read.rows.empty())) {
+    if (answer.ok && !r_.options.distributes && !r_.options.other_log &&
+        (checkpoint || !answer.read.rows.empty())) {
       // After an error the last list stays valid.
       [[maybe_unused]] const Result<void> listed = co_await feed_.refresh();
     }

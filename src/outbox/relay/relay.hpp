@@ -1,6 +1,7 @@
 // The producer and consumer of an outbox. Created by connectors/outbox/outbox.cpp.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -35,6 +36,13 @@ struct TenantOptions {
   explicit operator bool() const { return !pattern.empty() || !query.empty(); }
 };
 
+// A log that is no outbox. Only its held rows are in the table.
+struct OtherLog {
+  std::function<std::unique_ptr<LogSource>(LogOptions)> make_source;
+  Result<Exchange> (*restore)(RelayRow row) = nullptr;  // of its own rows and of held ones
+  explicit operator bool() const { return restore != nullptr; }
+};
+
 struct OutboxOptions {
   std::string uri;
   std::string table;
@@ -64,6 +72,7 @@ struct OutboxOptions {
   size_t window = 512;         // in its place, where a route only sends to a broker at its end
   size_t together_max = 2000;  // in its place, where these sends share a transaction
   CdcOptions cdc;
+  OtherLog other_log;               // with Mode::cdc
   bool tableless = false;           // cdc: events are written to the write-ahead log only
   int64_t rotate_bytes = 64 << 20;  // log mode: a table of this size is followed by the next one
 };

@@ -9,17 +9,6 @@ namespace {
 
 constexpr size_t kSlotNameMax = 63;
 
-// Reduces any text to a valid slot name.
-std::string slot_text(std::string_view text) {
-  std::string out;
-  for (const char c : text.substr(0, kSlotNameMax)) {
-    const bool upper = c >= 'A' && c <= 'Z';
-    const bool good = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-    out += upper ? static_cast<char>(c - 'A' + 'a') : good ? c : '_';
-  }
-  return out;
-}
-
 bool is_set(const Value& value) { return value.to_bool().value_or(false); }
 
 constexpr const char* kServer =
@@ -36,24 +25,35 @@ constexpr const char* kPublication =
 
 }  // namespace
 
-std::vector<Error> cdc_server_problems(const List& row) {
+std::string slot_text(std::string_view text) {
+  std::string out;
+  for (const char c : text.substr(0, kSlotNameMax)) {
+    const bool upper = c >= 'A' && c <= 'Z';
+    const bool good = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
+    out += upper ? static_cast<char>(c - 'A' + 'a') : good ? c : '_';
+  }
+  return out;
+}
+
+std::vector<Error> cdc_server_problems(const List& row, const std::string& reader) {
+  const bool can_poll = reader == "mode=cdc";
   std::vector<Error> out;
   if (row[0].raw() != "logical")
     out.emplace_back(
         ErrorKind::config,
-        "mode=cdc needs wal_level=logical, and this server has wal_level=" + row[0].to_text(),
-        "ALTER SYSTEM SET wal_level = logical and restart the server, or use mode=log, "
-        "which needs neither");
+        reader + " needs wal_level=logical, and this server has wal_level=" + row[0].to_text(),
+        std::string("ALTER SYSTEM SET wal_level = logical and restart the server") +
+            (can_poll ? ", or use mode=log, which needs neither" : ""));
   if (row[5].to_int().value_or(0) < 140'000)
-    out.emplace_back(ErrorKind::config, "mode=cdc needs PostgreSQL 14 or later",
-                     "use mode=log, which works from 13 on");
+    out.emplace_back(ErrorKind::config, reader + " needs PostgreSQL 14 or later",
+                     can_poll ? "use mode=log, which works from 13 on" : "upgrade the server");
   if (is_set(row[2]))
-    out.emplace_back(ErrorKind::config, "mode=cdc needs the primary, and this server is a standby",
+    out.emplace_back(ErrorKind::config, reader + " needs the primary, and this server is a standby",
                      "connect to the primary (target_session_attrs=read-write)");
   if (!is_set(row[3]))
     out.emplace_back(
         ErrorKind::config,
-        "mode=cdc needs the right to replicate, which user " + row[4].to_text() + " does not have",
+        reader + " needs the right to replicate, which user " + row[4].to_text() + " does not have",
         "ALTER ROLE " + row[4].to_text() + " REPLICATION");
   return out;
 }
@@ -110,7 +110,7 @@ async<Result<void>> prepare_cdc(sql::Database& database, std::string table, std:
                                 std::string* slot, bool create) {
   const Result<List> facts = co_await read_cdc_server(database);
   if (!facts) co_return facts.error();
-  const std::vector<Error> problems = cdc_server_problems(*facts);
+  const std::vector<Error> problems = cdc_server_problems(*facts, "mode=cdc");
   if (!problems.empty()) co_return problems.front();
   if (slot->empty()) *slot = default_slot(*facts, table);
   co_return co_await prepare_publication(database, std::move(table), std::move(publication),
@@ -154,7 +154,8 @@ async<Result<std::optional<SlotState>>> slot_state(sql::Database& database, std:
   Result<sql::Rows> rows = co_await database.execute(
       "SELECT wal_status IS NOT DISTINCT FROM 'lost' OR restart_lsn IS NULL, plugin <> 'pgoutput' "
       "OR database <> current_database(), confirmed_flush_lsn::text, active_pid, "
-      "pg_wal_lsn_diff(pg_current_wal_insert_lsn(), restart_lsn)::bigint FROM pg_replication_slots "
+      "pg_wal_lsn_diff(pg_current_wal_insert_lsn(), restart_lsn)::bigint, pg_wal_lsn_diff(pg_current_wal_insert_lsn(), "
+      "confirmed_flush_lsn)::bigint FROM pg_replication_slots "
       "WHERE slot_name = $1::text",
       std::move(params));
   if (!rows) co_return std::move(rows.error());
@@ -166,14 +167,16 @@ async<Result<std::optional<SlotState>>> slot_state(sql::Database& database, std:
   out.confirmed = sql::parse_lsn(row[2].to_text()).value_or(0);
   out.active_pid = row[3].to_int().value_or(0);
   out.lag = row[4].to_int().value_or(0);
+  out.behind = row[5].to_int().value_or(0);
   co_return Out(out);
 }
 
-async<Result<void>> create_slot(sql::Database& database, std::string slot) {
+async<Result<void>> create_slot(sql::Database& database, std::string slot, bool fails_over) {
   List params;
   params.push_back(std::move(slot));
-  Result<sql::Rows> made = co_await database.execute(
-      "SELECT pg_create_logical_replication_slot($1::name, 'pgoutput')::text", std::move(params));
+  std::string text = "SELECT pg_create_logical_replication_slot($1::name, 'pgoutput'";
+  text += fails_over ? ", failover => true)::text" : ")::text";
+  Result<sql::Rows> made = co_await database.execute(std::move(text), std::move(params));
   if (!made) co_return std::move(made.error());
   co_return Result<void>();
 }

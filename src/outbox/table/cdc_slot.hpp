@@ -13,6 +13,11 @@
 
 namespace drom::outbox {
 
+// The error of a stream whose publication did not exist at the slot's position.
+inline constexpr std::string_view kYoungerPublication = "42704";
+
+// Reduces any text to a valid slot name.
+std::string slot_text(std::string_view text);
 // drom_TABLE for a publication, drom_DATABASE_TABLE for a slot, whose names the whole server
 // shares.
 std::string publication_name(std::string_view table);
@@ -35,7 +40,7 @@ std::string publication_held_sql();
 // The parts of prepare_cdc(). `facts` are wal_level, database, whether it is a standby, whether the
 // user can replicate, the user, the version as a number, and synchronous_standby_names.
 async<Result<List>> read_cdc_server(sql::Database& database);
-std::vector<Error> cdc_server_problems(const List& facts);
+std::vector<Error> cdc_server_problems(const List& facts, const std::string& reader);
 std::optional<Error> cdc_server_warning(const List& facts);
 std::string default_slot(const List& facts, const std::string& table);
 async<Result<void>> prepare_publication(sql::Database& database, std::string table,
@@ -47,11 +52,12 @@ struct SlotState {
   sql::Lsn confirmed = 0;  // earlier commits are not streamed
   int64_t active_pid = 0;  // the server's process that reads it
   int64_t lag = 0;         // bytes of write-ahead log that it retains
+  int64_t behind = 0;      // those after `confirmed`
 };
 // Nothing when there is no such slot.
 async<Result<std::optional<SlotState>>> slot_state(sql::Database& database, std::string slot);
-// Waits for the transactions that are open now.
-async<Result<void>> create_slot(sql::Database& database, std::string slot);
+// Waits for the transactions that are open now. `fails_over` needs PostgreSQL 17.
+async<Result<void>> create_slot(sql::Database& database, std::string slot, bool fails_over = false);
 // Creates it when it does not exist.
 async<Result<void>> require_slot(sql::Database& database, std::string slot);
 

@@ -152,7 +152,6 @@ ForeignTable debezium_table(const Config& config, Reader& reader) {
   shape.type = reader.column("table.field.event.type", true);
   shape.payload = reader.column("table.field.event.payload");
   shape.created = reader.column("table.field.event.timestamp");
-  read_common(config, reader, shape);
   event.topic = shape.extras.size();
   shape.extras.push_back(reader.column("route.by.field"));
   if (Column version = reader.column("table.field.event.schema.version")) {
@@ -340,6 +339,13 @@ std::vector<OptionSpec> debezium_options() {
   };
 }
 
+Result<ForeignTable> event_router(const Config& config) {
+  Reader reader(config);
+  ForeignTable out = debezium_table(config, reader);
+  if (reader.error()) return std::move(*reader.error());
+  return out;
+}
+
 Result<std::optional<ForeignTable>> foreign_table(const Config& config, std::string table) {
   const std::string& format = config.text("format");
   if (std::optional<Error> error = stray_option(config, format)) return std::move(*error);
@@ -347,6 +353,7 @@ Result<std::optional<ForeignTable>> foreign_table(const Config& config, std::str
   Reader reader(config);
   ForeignTable out =
       format == "mapped" ? mapped_table(config, reader) : debezium_table(config, reader);
+  if (format != "mapped") read_common(config, reader, out.shape);
   if (reader.error()) return std::move(*reader.error());
   out.shape.sql_table = table;
   out.shape.table = std::move(table);

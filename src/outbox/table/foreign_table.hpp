@@ -49,6 +49,9 @@ std::vector<OptionSpec> debezium_options();
 // nullopt: format=drom. `table` is checked already. Errors of kind config.
 Result<std::optional<ForeignTable>> foreign_table(const Config& config, std::string table);
 
+// From debezium_options() alone, for rows that come through the write-ahead log.
+Result<ForeignTable> event_router(const Config& config);
+
 // Debezium's replacement text (Java: $1, ${name}), checked.
 Result<std::string> java_replacement(std::string_view text);
 

@@ -37,7 +37,9 @@ CREATE TABLE IF NOT EXISTS {table}_log_1 PARTITION OF {table}_log FOR VALUES IN 
 CREATE TABLE IF NOT EXISTS {table}_log_2 PARTITION OF {table}_log FOR VALUES IN (2);
 CREATE INDEX IF NOT EXISTS {index}_log_by_id ON {table}_log (id);
 CREATE INDEX IF NOT EXISTS {index}_log_by_xid ON {table}_log (xid);
-CREATE TABLE IF NOT EXISTS {table}_log_mark (
+)";
+
+constexpr std::string_view kMarkDdl = R"(CREATE TABLE IF NOT EXISTS {marks} (
   serial bigint PRIMARY KEY,
   s1 text NOT NULL,
   s2 text,
@@ -69,7 +71,7 @@ std::string log_row() {
 void add_lease(const std::string& table, LogStatements& out) {
   // A dump that is restored into the running server makes the table anew.
   const std::string identity =
-      "concat(" + std::string(kServerHistory) + ", '/', to_regclass('" + table + "_log')::oid)";
+      "concat(" + std::string(kServerHistory) + ", '/', to_regclass('" + table + "')::oid)";
   out.same_history = "SELECT 1 / (" + identity + " = $1::text)::integer";
   out.lease_peek =
       "SELECT owner FROM drom_lease WHERE resource = $1::text AND bucket = 0 AND owner <> $2::text "
@@ -126,13 +128,6 @@ FROM jsonb_to_recordset($1::text::jsonb) AS h(n bigint, id bigint, status text, 
 LEFT JOIN {table}_log AS l ON l.id = h.id
 WHERE h.id = 0 OR l.id IS NOT NULL ORDER BY h.n)",
       {{"table", table}, {"held_at", std::string(kHeldAt)}});
-  out.mark = fill(
-      "INSERT INTO {table}_log_mark (serial, s1, s2, last_id, system, lsn, nth) VALUES "
-      "($1::bigint, $2::text, $3::text, $4::bigint, nullif($5::text, ''), $6::text::pg_lsn, "
-      "$7::bigint)",
-      {{"table", table}});
-  out.last_mark = "SELECT serial, s1, s2, last_id, system, lsn, nth FROM " + table +
-                  "_log_mark ORDER BY serial DESC LIMIT 1";
   // A single statement, so the rows match pg_current_snapshot().
   out.read_batch = fill(
       R"(WITH b AS MATERIALIZED (SELECT {row} FROM {table}_log
@@ -179,10 +174,19 @@ ORDER BY id LIMIT $4::bigint)",
       {{"table", table}, {"age", sql::kPostgres.age_ms("created_at")}});
 }
 
+void add_marks(const std::string& marks, LogStatements& out) {
+  out.mark = "INSERT INTO " + marks +
+             " (serial, s1, s2, last_id, system, lsn, nth) VALUES "
+             "($1::bigint, $2::text, $3::text, $4::bigint, nullif($5::text, ''), $6::text::pg_lsn, "
+             "$7::bigint)";
+  out.last_mark = "SELECT serial, s1, s2, last_id, system, lsn, nth FROM " + marks +
+                  " ORDER BY serial DESC LIMIT 1";
+  out.marks_count = "SELECT count(*) FROM " + marks;
+  out.marks_lock = "LOCK TABLE " + marks + " IN ACCESS EXCLUSIVE MODE NOWAIT";
+  out.marks_reset = "TRUNCATE " + marks;
+}
+
 void add_rotation(const std::string& table, LogStatements& out) {
-  out.marks_count = "SELECT count(*) FROM " + table + "_log_mark";
-  out.marks_lock = "LOCK TABLE " + table + "_log_mark IN ACCESS EXCLUSIVE MODE NOWAIT";
-  out.marks_reset = "TRUNCATE " + table + "_log_mark";
   out.sizes =
       fill("SELECT pg_sequence_last_value('{table}_log_slot'::regclass)", {{"table", table}});
   for (int i = 0; i < kLogSlots; ++i) {
@@ -225,13 +229,38 @@ Snapshot::Snapshot(std::string snapshot) : text(std::move(snapshot)) {
 
 std::string log_ddl(std::string_view table) {
   return fill(std::string(kLogDdl),
-              {{"table", std::string(table)}, {"index", sql::without_schema(table)}});
+              {{"table", std::string(table)}, {"index", sql::without_schema(table)}}) +
+         mark_ddl(table, log_table(table) + "_mark");
+}
+
+std::string mark_ddl(std::string_view table, const std::string& marks) {
+  return fill(
+      std::string(kMarkDdl),
+      {{"table", std::string(table)}, {"marks", marks}, {"index", sql::without_schema(table)}});
+}
+
+LogStatements make_stream_statements(const std::string& table, const std::string& marks) {
+  LogStatements out;
+  add_lease(marks, out);
+  add_keys(table, out);
+  add_marks(marks, out);
+  out.planner = "SELECT";
+  out.hold = fill(
+      R"(INSERT INTO {table} (event_id, key, type, payload, headers, created_at, status, attempts,
+  next_attempt_at, last_error)
+SELECT h.event_id, h.key, h.type, h.payload, h.headers, h.created_at, h.status, h.attempts, {held_at}, h.error
+FROM jsonb_to_recordset($1::text::jsonb) AS h(n bigint, status text, attempts integer, delay float8,
+  error text, event_id text, key text, type text, payload text, headers text, created_at timestamptz)
+ORDER BY h.n)",
+      {{"table", table}, {"held_at", std::string(kHeldAt)}});
+  return out;
 }
 
 LogStatements make_log_statements(const std::string& table) {
   LogStatements out;
-  add_lease(table, out);
+  add_lease(log_table(table), out);
   add_keys(table, out);
+  add_marks(log_table(table) + "_mark", out);
   add_log(table, out);
   add_rotation(table, out);
   return out;

@@ -20,6 +20,8 @@ inline constexpr sql::Dialect kLogDialect = sql::Dialect::postgres;
 // delivered. Producers insert into {table}_log; which of the three is filled is the value of the
 // sequence {table}_log_slot, read by a column default.
 std::string log_ddl(std::string_view table);
+// The part of it that any reader of a log needs: the table of its checkpoints, and an index.
+std::string mark_ddl(std::string_view table, const std::string& marks);
 std::string log_table(std::string_view table);
 inline constexpr int kLogSlots = 3;
 // The resource name of the log reader's lease.
@@ -109,5 +111,7 @@ std::string message_prefix(std::string_view table);
 std::string holds_json(const std::vector<Hold>& holds);
 
 LogStatements make_log_statements(const std::string& table);
+// Only the lease, the held rows and the checkpoints: for a log that has no tables of ours.
+LogStatements make_stream_statements(const std::string& table, const std::string& marks);
 
 }  // namespace drom::outbox

@@ -47,12 +47,14 @@ class PgReplication final : public ReplicationStream {
     tie_.emplace(server, PQsocket(handle_.get()), Server::Tie::Use::stream);
     PQsetNoticeReceiver(handle_.get(), [](void*, const PGresult*) {}, nullptr);
     // The text formats that pg_values reads.
-    Result<void> done = co_await command(
-        "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET bytea_output = 'hex'", PGRES_COMMAND_OK);
+    std::string settings = sql::fill(std::string(kWalTextSettings), {{"local", "false"}});
+    Result<void> done = co_await command(std::move(settings), PGRES_TUPLES_OK);
     co_return done;
   }
 
-  async<Result<void>> start(std::string slot, std::string publication) override {
+  async<Result<void>> start(std::string slot, std::string publication,
+                            WalContent content) override {
+    output_ = PgOutput(content);
     Result<void> done = co_await command(
         "START_REPLICATION SLOT " + kPostgres.quoted(slot) +
             " LOGICAL 0/0 (proto_version '1', messages 'true', publication_names " +

@@ -52,35 +52,50 @@ class Reader {
 
 std::shared_ptr<const WalRelation> read_relation(Reader& in) {
   auto out = std::make_shared<WalRelation>();
+  out->id = in.u32();
   out->schema = in.text();
   out->name = in.text();
-  in.u8();  // replica identity
+  out->identity_is_full = in.u8() == 'f';
   const uint16_t columns = in.u16();
   for (uint16_t i = 0; i < columns && !in.failed(); ++i) {
-    in.u8();  // flags
+    if ((in.u8() & 1) != 0) out->identity.push_back(i);
     out->columns.emplace_back(in.text());
     out->types.push_back(in.u32());
-    in.u32();  // type modifier
+    out->modifiers.push_back(static_cast<int32_t>(in.u32()));
   }
   return out;
 }
 
-bool read_tuple(Reader& in, const WalRelation& relation, List& out) {
+bool read_tuple(Reader& in, WalContent content, WalEvent& event, List& out) {
+  const WalRelation& relation = *event.relation;
   const uint16_t columns = in.u16();
   if (columns != relation.columns.size()) return false;
   out.reserve(columns);
   for (uint16_t i = 0; i < columns; ++i) {
     const uint8_t kind = in.u8();
     if (kind == 't') {
-      const uint32_t size = in.u32();
-      out.push_back(decode(in.bytes(size), relation.types[i]));
+      const std::string_view text = in.bytes(in.u32());
+      out.push_back(content == WalContent::changes ? Value(text) : decode(text, relation.types[i]));
     } else if (kind == 'n' || kind == 'u') {
       out.emplace_back();
+      if (kind == 'u' && &out == &event.values) event.unchanged.push_back(i);
     } else {
       return false;
     }
   }
   return !in.failed();
+}
+
+// The old row is marked K if it has only the key, else O.
+bool read_rows(Reader& in, WalContent content, WalEvent& event) {
+  uint8_t mark = in.u8();
+  if (event.kind != WalEvent::Kind::insert && (mark == 'K' || mark == 'O')) {
+    if (!read_tuple(in, content, event, event.old)) return false;
+    if (event.kind == WalEvent::Kind::remove) return true;
+    mark = in.u8();
+  }
+  return mark == 'N' && event.kind != WalEvent::Kind::remove &&
+         read_tuple(in, content, event, event.values);
 }
 
 void put(std::string& out, uint64_t number) {
@@ -102,14 +117,20 @@ Result<std::optional<WalEvent>> PgOutput::decode(std::string_view message, bool&
   }
   in.u64();  // the end of the log
   event.sent = in.time();
+  event.lsn = start;
   const uint8_t type = wrapper == 'w' ? in.u8() : 0;
   bool good = wrapper == 'w';
   bool wanted = true;
+  const auto known = [&] {
+    const auto at = relations_.find(in.u32());
+    good = at != relations_.end();
+    return good ? at->second : nullptr;
+  };
   switch (type) {
     case 'B':
       event.kind = WalEvent::Kind::begin;
       event.lsn = in.u64();
-      in.u64();  // the time of the commit
+      event.committed = in.time();
       event.xid = in.u32();
       break;
     case 'C':
@@ -126,18 +147,30 @@ Result<std::optional<WalEvent>> PgOutput::decode(std::string_view message, bool&
       event.content = in.bytes(in.u32());
       break;
     case 'R': {
-      const uint32_t id = in.u32();
-      relations_[id] = read_relation(in);
+      const std::shared_ptr<const WalRelation> relation = read_relation(in);
+      relations_[relation->id] = relation;
       wanted = false;
       break;
     }
-    case 'I': {
-      event.kind = WalEvent::Kind::insert;
-      const auto relation = relations_.find(in.u32());
-      good = relation != relations_.end() && in.u8() == 'N';
-      if (!good) break;
-      event.relation = relation->second;
-      good = read_tuple(in, *event.relation, event.values);
+    case 'I':
+    case 'U':
+    case 'D':
+      wanted = type == 'I' || content_ == WalContent::changes;
+      if (!wanted) break;
+      event.kind = type == 'I'   ? WalEvent::Kind::insert
+                   : type == 'U' ? WalEvent::Kind::update
+                                 : WalEvent::Kind::remove;
+      event.relation = known();
+      good = good && read_rows(in, content_, event);
+      break;
+    case 'T': {
+      wanted = content_ == WalContent::changes;
+      if (!wanted) break;
+      event.kind = WalEvent::Kind::truncate;
+      const uint32_t count = in.u32();
+      in.u8();  // CASCADE, RESTART IDENTITY
+      while (good && !in.failed() && event.truncated.size() < count)
+        event.truncated.push_back(known());
       break;
     }
     default: wanted = false;

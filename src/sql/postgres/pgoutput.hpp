@@ -13,12 +13,15 @@ namespace drom::sql {
 
 class PgOutput {
  public:
-  // Decodes one CopyData message. nullopt for ignored kinds (updates, deletes, types, origins).
+  explicit PgOutput(WalContent content = WalContent::inserts) : content_(content) {}
+
+  // Decodes one CopyData message. nullopt for ignored kinds (types, origins, other content).
   // Sets `reply_wanted` if the server requests a status update. Fails on a malformed message; the
   // stream is then unusable.
   Result<std::optional<WalEvent>> decode(std::string_view message, bool& reply_wanted);
 
  private:
+  WalContent content_;
   std::map<uint32_t, std::shared_ptr<const WalRelation>> relations_;
 };
 

@@ -91,6 +91,9 @@ void print_stores(const Answer& stores) {
     rows.back().push_back(age_text(store["oldest"], stores["now"].number()));
   }
   print_columns(std::move(rows));
+  for (const Answer& store : stores["stores"].items())
+    if (!store["note"].text().empty())
+      say(store["id"].text() + ": " + printable(store["note"].text(), 300));
 }
 
 Result<std::optional<milliseconds>> parse_age(const char* option, const std::string& text) {

@@ -1,0 +1,120 @@
+#include "connectors/debezium_postgres/changes.hpp"
+
+#include <algorithm>
+
+#include "base/hex.hpp"
+
+namespace drom::capture {
+
+using Kind = sql::WalEvent::Kind;
+
+void Changes::restart() {
+  add({});
+  here_ = {};
+}
+
+void Changes::add(std::vector<sql::WalEvent> events) {
+  events_ = std::move(events);
+  next_ = 0;
+}
+
+async<Result<void>> Changes::take(std::deque<Change>& out) {
+  while (has_events()) {
+    if (const auto* const relation = unknown_relation(events_[next_])) {
+      const Result<void> learned = co_await learn(*relation);
+      if (!learned) co_return learned;
+    } else {
+      take_event(events_[next_++], out);
+    }
+  }
+  add({});
+  co_return Result<void>();
+}
+
+const std::shared_ptr<const sql::WalRelation>* Changes::unknown_relation(
+    const sql::WalEvent& event) const {
+  const auto is_unknown = [this](const std::shared_ptr<const sql::WalRelation>& relation) {
+    const auto at = tables_.find(relation->id);
+    return at == tables_.end() || at->second.relation != relation;
+  };
+  if (event.relation) return is_unknown(event.relation) ? &event.relation : nullptr;
+  const auto at = std::ranges::find_if(event.truncated, is_unknown);
+  return at == event.truncated.end() ? nullptr : &*at;
+}
+
+// The server describes a table again after each change of it, and after a VACUUM.
+async<Result<void>> Changes::learn(std::shared_ptr<const sql::WalRelation> relation) {
+  Result<ShapePtr> shape = ShapePtr();
+  if (options_.captures(relation->schema, relation->name))
+    shape = co_await describe(database_, options_, *relation);
+  if (!shape) co_return shape.error();
+  Known& known = tables_[relation->id];
+  const bool altered =
+      known.shape && *shape &&
+      (known.relation->columns != relation->columns || known.relation->types != relation->types);
+  if (altered)
+    log_.info(
+        options_.uri,
+        "table " + known.shape->name +
+            " has other columns from here on; to send its unchanged rows with them, load it again");
+  news_ = news_ || altered || (*shape && !known.shape);
+  known = {std::move(relation), std::move(*shape)};
+  co_return Result<void>();
+}
+
+// False if the place is known already.
+bool Changes::move_to(outbox::StreamPlace place) {
+  if (std::pair(place.lsn, place.nth) <= std::pair(place_.lsn, place_.nth)) return false;
+  place_ = place;
+  return true;
+}
+
+void Changes::take_event(sql::WalEvent& event, std::deque<Change>& out) {
+  switch (event.kind) {
+    case Kind::begin:
+      here_ = {event.lsn, 0};
+      xid_ = event.xid;
+      time_ = event.committed;
+      record_ = 0;
+      return;
+    case Kind::commit:
+      here_ = {};
+      move_to({event.lsn, 0});
+      return;
+    case Kind::keepalive:
+      if (here_.lsn == 0 && move_to({event.lsn, 0})) time_ = event.sent;
+      return;
+    case Kind::message: return loader_.saw_message(event, out);
+    case Kind::insert: return add_change('c', *event.relation, event, out);
+    case Kind::update: return add_change('u', *event.relation, event, out);
+    case Kind::remove: return add_change('d', *event.relation, event, out);
+    case Kind::truncate:
+      for (const auto& relation : event.truncated) add_change('t', *relation, event, out);
+      return;
+  }
+}
+
+// It counts the changes of all tables, so that a place means the same under other options.
+void Changes::add_change(char operation, const sql::WalRelation& relation, sql::WalEvent& event,
+                         std::deque<Change>& out) {
+  in_record_ = std::exchange(record_, event.lsn) == event.lsn ? in_record_ + 1 : 0;
+  ++here_.nth;
+  const ShapePtr& shape = tables_[relation.id].shape;
+  if (!move_to(here_) || !shape || options_.skips(operation)) return;
+  Change& change =
+      out.emplace_back(Change{shape, operation, std::move(event.old), std::move(event.values)});
+  for (const size_t i : event.unchanged) {
+    if (!change.before.empty()) change.after[i] = change.before[i];
+    if (change.after[i].is_null() && shape->columns[i].shown) change.unread.push_back(i);
+  }
+  // After a failover, other commits take the places of lost ones, but not their times.
+  change.id = hex_number(event.lsn, 12) + "-" + std::to_string(in_record_) + "-" +
+              hex_number(static_cast<uint64_t>(time_.time_since_epoch().count()), 13);
+  change.lsn = event.lsn;
+  change.xid = xid_;
+  change.time = time_;
+  change.place = place_;
+  loader_.saw(change);
+}
+
+}  // namespace drom::capture

@@ -1,0 +1,297 @@
+// Debezium's values, by the tables "Data type mappings" of its PostgreSQL connector.
+#include <algorithm>
+#include <bit>
+#include <chrono>
+#include <cmath>
+
+#include "base/base64.hpp"
+#include "base/hex.hpp"
+#include "base/text.hpp"
+#include "base/to_number.hpp"
+#include "connectors/debezium_postgres/values.hpp"
+#include "drom/base/json.hpp"
+
+namespace drom::capture {
+namespace {
+
+constexpr int64_t kSecondUs = 1'000'000;
+constexpr int64_t kDayUs = 86'400 * kSecondUs;
+constexpr int64_t kMonthUs = 2'629'800 * kSecondUs;  // a twelfth of 365.25 days
+// The JDBC driver's numbers for the infinite timestamps and dates.
+constexpr int64_t kTimestampMax = 9'223'372'036'825'200'000;
+constexpr int64_t kTimestampMin = -9'223'372'036'832'400'000;
+constexpr std::string_view kDateMax = "-2147472692", kDateMin = "-2147472691";
+
+// No text here needs an escape.
+void append_word(std::string& out, std::string_view word) {
+  out.append("\"").append(word).append("\"");
+}
+
+int64_t take_number(std::string_view& text) {
+  int64_t out = 0;
+  if (text.starts_with('+')) text.remove_prefix(1);
+  text.remove_prefix(static_cast<size_t>(
+      std::from_chars(text.data(), text.data() + text.size(), out).ptr - text.data()));
+  return out;
+}
+
+bool take_sign(std::string_view& text, char sign) {
+  const bool found = text.starts_with(sign);
+  if (found) text.remove_prefix(1);
+  return found;
+}
+
+// [+-]HH[:MM[:SS[.ffffff]]]
+int64_t take_clock_us(std::string_view& text) {
+  const bool negative = take_sign(text, '-');
+  int64_t out = take_number(text) * 3600 * kSecondUs;
+  for (const int64_t unit : {60 * kSecondUs, kSecondUs})
+    if (take_sign(text, ':')) out += take_number(text) * unit;
+  if (take_sign(text, '.'))
+    for (int64_t unit = kSecondUs / 10; !text.empty() && is_digit(text[0]);
+         unit /= 10, text.remove_prefix(1))
+      out += (text[0] - '0') * unit;
+  return negative ? -out : out;
+}
+
+// Days since 1970. Years go beyond std::chrono::year, and the calendar repeats after 400 of them.
+int64_t take_date(std::string_view& text) {
+  int64_t year = take_number(text);
+  if (text.ends_with(" BC")) year = 1 - year;
+  const auto month = static_cast<unsigned>(-take_number(text));
+  const auto day = static_cast<unsigned>(-take_number(text));
+  const std::chrono::sys_days rest{std::chrono::year(static_cast<int>(year % 400)) / month / day};
+  take_sign(text, ' ');
+  return year / 400 * 146'097 + rest.time_since_epoch().count();
+}
+
+std::string padded(int64_t number, size_t digits) {
+  const std::string text = std::to_string(number);
+  return std::string(digits - std::min(digits, text.size()), '0') + text;
+}
+
+std::string fraction(int64_t us, size_t digits_min) {
+  std::string out = padded(us, 6);
+  while (out.size() > digits_min && out.ends_with('0')) out.pop_back();
+  return out.empty() ? out : "." + out;
+}
+
+// The big-endian two's complement of the digits in `text`, as Java's BigInteger has it.
+std::string unscaled(std::string_view text) {
+  std::string out(1, '\0');  // the lowest byte first, and a zero last
+  for (const char c : text) {
+    if (!is_digit(c)) continue;
+    auto carry = static_cast<unsigned>(c - '0');
+    for (char& byte : out) {
+      carry += 10U * static_cast<unsigned char>(byte);
+      byte = static_cast<char>(carry);
+      carry >>= 8U;
+    }
+    if (out.back() != 0) out += '\0';
+  }
+  if (text.find_first_of("-(") != kNone) {
+    bool carry = true;
+    for (char& byte : out) {
+      byte = static_cast<char>(~byte + (carry ? 1 : 0));
+      carry = carry && byte == 0;
+    }
+  }
+  while (out.size() > 1 && static_cast<signed char>(out.back()) ==
+                               (static_cast<signed char>(out[out.size() - 2]) < 0 ? -1 : 0))
+    out.pop_back();
+  std::ranges::reverse(out);
+  return encode_base64(out);
+}
+
+void append_real(std::string& out, std::string_view text) {
+  if (!is_digit(text.back())) return append_word(out, text);  // NaN, Infinity
+  out += text;
+  if (text.find_first_of(".e") == kNone) out += ".0";
+}
+
+void append_decimal(std::string& out, std::string_view text, bool fixed_scale,
+                    Encoding::Decimals mode) {
+  const bool finite = is_digit(text.back());
+  if (mode == Encoding::Decimals::real) return append_real(out, text);
+  if (mode == Encoding::Decimals::text)
+    return append_word(out, finite           ? text
+                            : text == "NaN"  ? "NAN"
+                            : text[0] == '-' ? "NEGATIVE_INFINITY"
+                                             : "POSITIVE_INFINITY");
+  if (!finite) return static_cast<void>(out += "null");
+  if (fixed_scale) return append_word(out, unscaled(text));
+  const size_t point = text.find('.');
+  if (point != kNone) text = text.substr(0, text.find_last_not_of('0') + 1);
+  out += R"({"scale":)" + std::to_string(point == kNone ? 0 : text.size() - point - 1) +
+         R"(,"value":")" + unscaled(text) + "\"}";
+}
+
+// "-$1,234.50" as -1234.50; Debezium assumes two decimals too.
+std::string money_digits(std::string_view text) {
+  std::string out;
+  std::ranges::copy_if(text, std::back_inserter(out), is_digit);
+  if (out.size() < 3) out.insert(0, 3 - out.size(), '0');
+  return (text.find_first_of("-(") == kNone ? "" : "-") + out.insert(out.size() - 2, ".");
+}
+
+void append_timestamp(std::string& out, std::string_view text, bool in_ms) {
+  if (text.ends_with("infinity"))
+    return append_json(out, Value(text[0] == '-' ? kTimestampMin : kTimestampMax));
+  const int64_t days = take_date(text), us = take_clock_us(text);
+  // The last years of PostgreSQL's range overflow, as they do in Debezium.
+  const auto all_us = static_cast<uint64_t>(days) * kDayUs + static_cast<uint64_t>(us);
+  append_json(out,
+              Value(in_ms ? days * (kDayUs / 1000) + us / 1000 : static_cast<int64_t>(all_us)));
+}
+
+// "2026-01-02 03:04:05.5+00" as "2026-01-02T03:04:05.500000Z"
+void append_zoned(std::string& out, std::string_view text, size_t digits) {
+  const size_t blank = text.find(' ');
+  if (blank == kNone || !text.ends_with("+00")) return append_word(out, text);
+  std::string_view clock = text.substr(blank + 1);
+  const std::string_view whole = clock.substr(0, 8);
+  out.append("\"").append(text.substr(0, blank)).append("T").append(whole);
+  out.append(fraction(take_clock_us(clock) % kSecondUs, digits)).append("Z\"");
+}
+
+void append_zoned_time(std::string& out, std::string_view text) {
+  int64_t us = take_clock_us(text);
+  us = (us - take_clock_us(text) + kDayUs) % kDayUs;
+  const int64_t seconds = us / kSecondUs;
+  append_word(out, padded(seconds / 3600, 2) + ":" + padded(seconds / 60 % 60, 2) + ":" +
+                       padded(seconds % 60, 2) + fraction(us % kSecondUs, 0) + "Z");
+}
+
+// "1 year 2 mons -3 days +04:05:06.7"
+void append_interval(std::string& out, std::string_view text, bool as_text) {
+  int64_t years = 0, months = 0, days = 0, us = 0;
+  while (!text.empty()) {
+    std::string_view word = take_field(text, ' ');
+    if (word.find(':') != kNone) {
+      us = take_clock_us(word);
+    } else {
+      const std::string_view unit = take_field(text, ' ');
+      (unit.starts_with('y') ? years : unit.starts_with('m') ? months : days) = take_number(word);
+    }
+  }
+  if (!as_text) {
+    const long double all = static_cast<long double>(years * 12 + months) * kMonthUs +
+                            static_cast<long double>(days) * kDayUs + us;
+    return append_json(
+        out, Value(static_cast<int64_t>(std::clamp<long double>(all, INT64_MIN, INT64_MAX))));
+  }
+  const int64_t seconds = us / kSecondUs, rest = std::abs(us % (60 * kSecondUs));
+  append_word(out, "P" + std::to_string(years) + "Y" + std::to_string(months) + "M" +
+                       std::to_string(days) + "DT" + std::to_string(seconds / 3600) + "H" +
+                       std::to_string(seconds / 60 % 60) + "M" + (us < 0 && rest > 0 ? "-" : "") +
+                       std::to_string(rest / kSecondUs) + fraction(rest % kSecondUs, 0) + "S");
+}
+
+void append_binary(std::string& out, std::string_view text, Encoding::Binary mode) {
+  const std::optional<std::string> bytes =
+      text.starts_with("\\x") ? from_hex(text.substr(2)) : std::nullopt;
+  if (mode == Encoding::Binary::hex) return append_word(out, to_hex(bytes ? *bytes : text));
+  std::string coded = encode_base64(bytes ? *bytes : text);
+  if (mode == Encoding::Binary::base64_url_safe) {
+    std::ranges::replace(coded, '+', '-');
+    std::ranges::replace(coded, '/', '_');
+  }
+  append_word(out, coded);
+}
+
+// The lowest byte first, and no zeros at the end.
+void append_bits(std::string& out, std::string_view text) {
+  text.remove_prefix(std::min(text.find('1'), text.size()));
+  std::string bytes((text.size() + 7) / 8, '\0');
+  for (size_t i = 0; i < text.size(); ++i)
+    if (text[text.size() - 1 - i] == '1')
+      bytes[i / 8] = static_cast<char>(bytes[i / 8] | 1 << i % 8);
+  append_word(out, encode_base64(bytes));
+}
+
+// With its well-known binary form.
+void append_point(std::string& out, std::string_view text) {
+  std::string wkb("\1\1\0\0\0", 5);
+  text = trim(text, "()");
+  for (const char* const name : {R"({"x":)", R"(,"y":)"}) {
+    const std::string_view digits = take_field(text, ',');
+    double number = 0;
+    append_real(out += name, to_number(digits, number) ? digits : "NaN");
+    for (unsigned shift = 0; shift < 64; shift += 8)
+      wkb += static_cast<char>(std::bit_cast<uint64_t>(number) >> shift);
+  }
+  out += R"(,"wkb":")" + encode_base64(wkb) + R"(","srid":null})";
+}
+
+// "a"=>"1", "b"=>NULL as the text of a JSON object.
+void append_hstore(std::string& out, std::string_view text) {
+  Object pairs;
+  while (text.starts_with('"')) {
+    std::string name = take_quoted(text);
+    text.remove_prefix(std::min<size_t>(2, text.size()));
+    pairs.append(std::move(name), text.starts_with('"') ? Value(take_quoted(text)) : Value());
+    text.remove_prefix(std::min(text.find('"'), text.size()));
+  }
+  append_json(out, Value(to_json(Value(std::move(pairs)))));
+}
+
+void append_scalar(std::string& out, const Value& value, const Type& type,
+                   const Encoding& encoding) {
+  std::string_view text = value.raw();
+  const bool connect = encoding.times == Encoding::Times::connect;
+  const bool coarse = type.modifier >= 0 && type.modifier <= 3;
+  switch (text.empty() ? kText : type.oid) {
+    case kBool: out += text == "t" ? "true" : "false"; return;
+    case kInt2:
+    case kInt4:
+    case kInt8:
+    case kOid: out += text; return;
+    case kFloat4:
+    case kFloat8: return append_real(out, text);
+    case kNumeric: return append_decimal(out, text, type.modifier >= 0, encoding.decimals);
+    case kMoney: return append_decimal(out, money_digits(text), true, encoding.decimals);
+    case kDate:
+      if (text.ends_with("infinity"))
+        return static_cast<void>(out += text[0] == '-' ? kDateMin : kDateMax);
+      return append_json(out, Value(take_date(text)));
+    case kTime: {
+      const bool in_ms = connect || (coarse && encoding.times == Encoding::Times::adaptive);
+      return append_json(out, Value(take_clock_us(text) / (in_ms ? 1000 : 1)));
+    }
+    case kTimestamp: return append_timestamp(out, text, connect || coarse);
+    case kTimestamptz:
+      return append_zoned(out, text, type.modifier < 0 ? 6 : static_cast<size_t>(type.modifier));
+    case kTimetz: return append_zoned_time(out, text);
+    case kInterval: return append_interval(out, text, encoding.intervals_as_text);
+    case kBytea: return append_binary(out, text, encoding.binary);
+    case kBit:
+    case kVarbit:
+      if (type.modifier == 1) return static_cast<void>(out += text == "1" ? "true" : "false");
+      return append_bits(out, text);
+    case kPoint: return append_point(out, text);
+    case kHstore: return append_hstore(out, text);
+    default: return append_json(out, value);
+  }
+}
+
+void append_elements(std::string& out, const Value& value, const Type& type,
+                     const Encoding& encoding) {
+  if (!value.is_list()) return append_scalar(out, value, type, encoding);
+  out += '[';
+  for (const Value& element : *value.as_list()) {
+    if (&element != value.as_list()->data()) out += ',';
+    append_elements(out, element, type, encoding);
+  }
+  out += ']';
+}
+
+}  // namespace
+
+void append_connect_json(std::string& out, const Value& text, const Type& type,
+                         const Encoding& encoding) {
+  if (!type.array) return append_scalar(out, text, type, encoding);
+  const std::optional<Value> elements = array_elements(text.raw());
+  elements ? append_elements(out, *elements, type, encoding) : append_json(out, text);
+}
+
+}  // namespace drom::capture

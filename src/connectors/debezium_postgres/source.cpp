@@ -1,0 +1,422 @@
+#include "connectors/debezium_postgres/source.hpp"
+
+#include <set>
+
+#include "connectors/debezium_postgres/changes.hpp"
+#include "connectors/debezium_postgres/slot.hpp"
+#include "connectors/debezium_postgres/toast.hpp"
+#include "machines/backoff.hpp"
+#include "outbox/relay/checkpoints.hpp"
+#include "sql/dialect/catalog.hpp"
+
+namespace drom::capture {
+namespace {
+
+using outbox::Checkpoints;
+
+constexpr Backoff kRetry{milliseconds(100), 2, milliseconds(2000)};
+constexpr milliseconds kPatience{2000};  // an error that lasts longer is reported
+constexpr milliseconds kWait{1000};
+constexpr milliseconds kShortWait{20};
+constexpr milliseconds kIdlePlaceEvery{5000};  // a checkpoint without rows only frees the log
+constexpr milliseconds kTrimEvery{10'000};
+constexpr size_t kEventsMax = 2000;
+constexpr size_t kUnsettledBytesMax = 12 << 20;
+
+// What a checkpoint stores when the relay has passed the position `serial`.
+struct Passed {
+  uint64_t serial = 0;
+  outbox::StreamPlace place;
+  WallTime time{};
+  size_t bytes = 0;
+  std::shared_ptr<const Progress> progress{};
+};
+
+class CaptureSource final : public outbox::LogSource {
+ public:
+  CaptureSource(const Shard& shard, sql::Database& database, const Options& options,
+                SampleBoard& board, outbox::LogOptions log)
+      : shard_(shard),
+        database_(database),
+        options_(options),
+        board_(board),
+        log_options_(std::move(log)) {
+    const auto read = [this](Samples& out, const Labels& labels, int) {
+      if (!slot_) return;
+      out.add(
+          labels,
+          {{"drom_capture_lag_seconds", "Age of the oldest change that is read and not delivered.",
+            lag()},
+           {"drom_capture_lag_bytes", "Write-ahead log behind the confirmed position of the slot.",
+            slot_->behind},
+           {"drom_capture_retained_bytes", "Write-ahead log that the server keeps for the slot.",
+            slot_->lag},
+           {"drom_capture_tables_loading", "Tables whose load has not ended.", loader_->pending()},
+           {"drom_capture_problems",
+            "Tables that are not captured, and other faults of the publication.",
+            survey_.problems.size()}});
+    };
+    board_.add(this, {.labels = {{"source", options.uri}}, .read = read});
+  }
+  ~CaptureSource() override { board_.remove(this); }
+
+  async<Result<void>> open() override {
+    const Result<List> server = co_await outbox::read_cdc_server(database_);
+    if (!server) co_return server.error();
+    for (const Error& problem : outbox::cdc_server_problems(*server, kScheme)) co_return problem;
+    Result<Survey> survey = co_await publish_tables(database_, options_);
+    if (!survey) co_return survey.error();
+    if (survey->problems.empty()) co_return co_await prepare_tables();
+    Error all = survey->problems.front();
+    for (size_t i = 1; i < survey->problems.size(); ++i)
+      all.hint += "\nalso: " + survey->problems[i].message();
+    co_return all;
+  }
+
+  async<logs::LeaseAnswer> lease(LogLease request, Error* failure) override {
+    logs::LeaseAnswer answer;
+    answer.asked = shard_.clock.steady();
+    Result<bool> ours = co_await checkpoints_.take_lease(request.load);
+    if (ours && *ours && request.load) {
+      const Result<std::optional<Checkpoints::Mark>> last = co_await checkpoints_.load(answer);
+      if (last) {
+        stored_ = *last;
+        checkpoints_.resumed();
+      } else {
+        ours = last.error();
+      }
+    }
+    answer.ok = ours.ok();
+    answer.token = ours && *ours ? checkpoints_.generation() : 0;
+    if (!ours) *failure = ours.error();
+    failed_leases_ = answer.ok ? 0 : failed_leases_ + 1;
+    if (answer.token != generation_) interrupt();
+    co_return answer;
+  }
+
+  async<logs::TripAnswer> trip(LogTrip trip, Error* failure) override {
+    Checkpoints::Mark mark = stored_.value_or(Checkpoints::Mark());
+    std::vector<sql::Command> progress;
+    const uint64_t serial = trip.serial == 0 ? 0 : trip.position.minor;
+    for (const Passed& one : passed_) {
+      if (one.serial > serial) break;
+      if (one.progress) progress.push_back(store_progress(options_, *one.progress));
+      if (one.place.lsn == 0) continue;
+      mark.place = one.place;
+      mark.last_id = one.time.time_since_epoch() / milliseconds(1);
+    }
+    mark.s1 = options_.slot;
+    for (Hold& hold : trip.holds) prepare_to_hold(hold.columns);
+    trip.read = 0;
+    sql::Rows unused;
+    logs::TripAnswer answer =
+        co_await checkpoints_.run(trip, mark, std::move(progress), unused, failure);
+    if (!answer.ok || trip.serial == 0) co_return answer;
+    for (; !passed_.empty() && passed_.front().serial <= serial; passed_.pop_front())
+      unsettled_bytes_ -= passed_.front().bytes;
+    if (stream_ && serial > stream_serial_) stream_->confirm(mark.place.lsn);
+    stored_ = std::move(mark);
+    alarm_->ring();
+    co_return answer;
+  }
+
+  async<Result<void>> release() override { return checkpoints_.release(); }
+  sql::Command history_guard(int64_t token) const override {
+    return checkpoints_.history_guard(token);
+  }
+  async<SteadyTime> maintain() override {
+    co_await checkpoints_.trim();
+    co_return shard_.clock.steady() + kTrimEvery;
+  }
+
+  bool pushes() const override { return true; }
+  bool pulls() const override { return false; }
+  void interrupt() override {
+    alarm_->ring();
+    if (stream_) stream_->interrupt();
+  }
+  const Error* trouble() const override { return trouble_ ? &*trouble_ : nullptr; }
+  void describe(outbox::OutboxStats& stats) const override { stats.streaming = stream_ != nullptr; }
+
+  async<logs::Rows> next(int64_t token, size_t max) override {
+    logs::Rows out;
+    if (token == 0 && generation_ != 0) begin(0);
+    if (token == 0 || token != checkpoints_.generation() || checkpoints_.fresh()) {
+      co_await alarm_->wait(token == 0 ? kWait : kShortWait);
+      co_return out;
+    }
+    if (token != generation_) begin(token);
+    // A stopping server refuses the session for a checkpoint, and waits for it or the stream's end.
+    if (failed_leases_ >= 2) stream_.reset();
+    const Result<void> done = co_await step(max, out);
+    if (done) {
+      failures_ = 0;
+      trouble_.reset();
+      co_return out;
+    }
+    const SteadyTime now = shard_.clock.steady();
+    if (failures_++ == 0) failing_since_ = now;
+    if (done.error().kind == ErrorKind::config || now - failing_since_ >= kPatience) {
+      trouble_ = done.error();
+      trouble_->kind = ErrorKind::transient;  // the engine leaves the source open
+    }
+    survey_at_ = {};
+    if (out.rows.empty() && !out.end) co_await rest(kRetry.full(failures_));
+    co_return out;
+  }
+
+ private:
+  async<Result<void>> prepare_tables() {
+    Result<bool> there = co_await sql::table_exists(database_, options_.loads_table());
+    if (!there) co_return there.error();
+    if (*there) co_return Result<void>();
+    if (!options_.create_table)
+      co_return Error(ErrorKind::config, "table " + options_.loads_table() + " does not exist",
+                      "set createTable=true, or create it with `drom ddl`");
+    const Result<void> created = co_await database_.script(source_ddl(options_));
+    there = co_await sql::table_exists(
+        database_, options_.loads_table());  // another process can have been faster
+    co_return there && *there ? Result<void>() : created;
+  }
+
+  // Goes back to the checkpoint.
+  void begin(int64_t token) {
+    generation_ = token;
+    stream_.reset();
+    slot_.reset();
+    trouble_.reset();
+    passed_.clear();
+    unsettled_bytes_ = 0;
+    failures_ = 0;
+    start_at(stored_ ? stored_->place : outbox::StreamPlace());
+  }
+
+  void start_at(outbox::StreamPlace place) {
+    queue_.clear();
+    truncated_.clear();
+    loader_.emplace(shard_, database_, options_);
+    changes_.emplace(database_, shard_.log, options_, *loader_, place);
+    survey_at_ = place_at_ = {};
+  }
+
+  async<Result<void>> step(size_t max, logs::Rows& out) {
+    Result<void> done;
+    if (!stream_) done = co_await connect(out);
+    if (done && (changes_->take_news() || shard_.clock.steady() >= survey_at_))
+      done = co_await survey();
+    if (!done || out.end) co_return done;
+    if (max == 0 || unsettled_bytes_ >= kUnsettledBytesMax) {
+      co_await rest(kWait);
+    } else if (queue_.empty() && truncated_.empty()) {
+      done = co_await fill();
+    } else {
+      done = co_await deliver(max, out);
+    }
+    // It also repeats a checkpoint whose answer was lost.
+    if (const SteadyTime now = shard_.clock.steady();
+        now >= place_at_ && out.rows.empty() && !out.end) {
+      const bool drained = queue_.empty() && !changes_->has_events();
+      out.end = pass(
+          {.place = drained ? changes_->place() : outbox::StreamPlace(), .time = changes_->time()});
+      place_at_ = now + kIdlePlaceEvery;
+    }
+    co_return done;
+  }
+
+  async<Result<void>> connect(logs::Rows& out) {
+    Result<void> done = co_await survey();  // a slot must be younger than its publication
+    if (!done) co_return done;
+    const Result<ReadySlot> slot = co_await prepare_slot(
+        database_, shard_.log, options_, checkpoints_.guard(), std::exchange(unreadable_, false));
+    if (!slot) co_return slot.error();
+    // Changes that were read from the old slot are still delivered.
+    if (!slot->continues) {
+      std::deque<Change> waiting = std::move(queue_);
+      start_at({slot->begins, 0});
+      for (Change& change : waiting) change.place = {};
+      queue_ = std::move(waiting);
+      stream_serial_ = serial_;
+      out.end = pass({.place = changes_->place(), .time = shard_.clock.wall()});
+    }
+    Result<std::unique_ptr<sql::ReplicationStream>> stream = co_await database_.replicate();
+    if (!stream) co_return stream.error();
+    done = co_await (*stream)->start(options_.slot, options_.publication, sql::WalContent::changes);
+    if (!done) co_return done;
+    stream_ = std::move(*stream);
+    changes_->restart();
+    shard_.log.info(options_.uri, "reads replication slot " + options_.slot + " from " +
+                                      sql::lsn_text(changes_->place().lsn));
+    co_return done;
+  }
+
+  async<Result<void>> survey() {
+    Result<Survey> found = co_await publish_tables(database_, options_);
+    if (!found) co_return found.error();
+    survey_ = std::move(*found);
+    std::set<std::string> said;
+    for (const auto& [list, level] : {std::pair(&survey_.problems, LogLevel::error),
+                                      std::pair(&survey_.warnings, LogLevel::warn)})
+      for (const Error& one : *list)
+        if (!said_.contains(*said.insert(one.message()).first))
+          shard_.log.write(level, options_.uri, one.message());
+    said_ = std::move(said);
+    const Result<void> reviewed =
+        co_await loader_->review(survey_, checkpoints_.guard(), options_.takes_over && !stored_);
+    if (!reviewed) co_return reviewed;
+    const Result<std::optional<outbox::SlotState>> slot =
+        co_await outbox::slot_state(database_, options_.slot);
+    if (!slot) co_return slot.error();
+    slot_ = *slot;
+    if (!slot_ || slot_->active_pid == 0) stream_.reset();  // its end has not reached us
+    survey_at_ = shard_.clock.steady() + options_.survey_every;
+    co_return Result<void>();
+  }
+
+  async<> rest(milliseconds time) {
+    if (stream_ && !stream_->keep_alive()) stream_.reset();
+    co_await alarm_->wait(time);
+  }
+
+  // A load that fails does not hold up the stream.
+  async<Result<void>> fill() {
+    if (!changes_->has_events()) {
+      const Result<void> loaded = co_await loader_->advance(survey_, queue_);
+      if (!loaded) {
+        survey_at_ = {};
+        if (std::exchange(load_error_, loaded.error().message()) != loaded.error().message())
+          shard_.log.warn(options_.uri, load_error_);
+      }
+      if (!queue_.empty() || !stream_) co_return Result<void>();
+      Result<std::vector<sql::WalEvent>> events =
+          co_await stream_->read(kEventsMax, loader_->pending() > 0 ? 10 * kShortWait : kWait);
+      if (!events) {
+        stream_.reset();
+        unreadable_ = events.error().type == outbox::kYoungerPublication;
+        co_return events.error();
+      }
+      changes_->add(std::move(*events));
+    }
+    co_return co_await changes_->take(queue_);
+  }
+
+  async<Result<void>> deliver(size_t max, logs::Rows& out) {
+    if (!truncated_.empty() || queue_.front().operation == 't')
+      co_return co_await deliver_truncate(out);
+    if (!queue_.front().unread.empty()) {
+      const Result<bool> read = co_await toast_.read(survey_, queue_);
+      if (!read) co_return read.error();
+      if (!*read) co_await rest(kShortWait);
+    }
+    const WallTime now = shard_.clock.wall();
+    out.rows.reserve(std::min(max, queue_.size()));
+    while (!queue_.empty() && out.rows.size() < max && unsettled_bytes_ < kUnsettledBytesMax &&
+           queue_.front().operation != 't' && queue_.front().unread.empty())
+      deliver_first(now, out);
+    co_return Result<void>();
+  }
+
+  void deliver_first(WallTime now, logs::Rows& out) {
+    Change& change = queue_.front();
+    const size_t first = out.rows.size();
+    const size_t bytes = bytes_in(change.before) + bytes_in(change.after) +
+                         100 * (change.before.size() + change.after.size());
+    add_messages(options_, change, now, out.rows);
+    const LogPosition position =
+        pass({0, change.place, change.time, bytes, std::move(change.progress)});
+    change_serial_ = serial_;
+    // A checkpoint must not lie between the messages of one change.
+    if (out.rows.size() > first) out.rows.back().position = position;
+    out.end = out.rows.size() > first ? std::nullopt : std::optional(position);
+    queue_.pop_front();
+  }
+
+  // A truncate is a change of every key, so it runs alone: before and after it, all changes must be
+  // delivered, and none of its table held.
+  async<Result<void>> deliver_truncate(logs::Rows& out) {
+    if (!passed_.empty() && passed_.front().serial <= change_serial_) {
+      co_await rest(kWait);
+      co_return Result<void>();
+    }
+    const std::string table = truncated_.empty() ? queue_.front().shape->name : truncated_;
+    sql::Command ask{"SELECT FROM " + options_.table +
+                         " WHERE type = $1::text AND status IN ('due', 'parked') LIMIT 1",
+                     {table}};
+    const Result<sql::Rows> held = co_await database_.run(std::move(ask));
+    if (!held) co_return held.error();
+    if (!held->rows.empty())
+      co_return Error(ErrorKind::transient,
+                      "all changes wait at a truncate of " + table +
+                          ", because a change of that table has failed",
+                      "retry or discard it with `drom dlq`");
+    if (std::exchange(truncated_, {}).empty()) {
+      truncated_ = table;
+      deliver_first(shard_.clock.wall(), out);
+    }
+    co_return Result<void>();
+  }
+
+  LogPosition pass(Passed one) {
+    one.serial = ++serial_;
+    unsettled_bytes_ += one.bytes;
+    passed_.push_back(std::move(one));
+    return {1, serial_};
+  }
+
+  milliseconds lag() const {
+    const auto oldest =
+        std::ranges::find_if(passed_, [](const Passed& one) { return one.bytes > 0; });
+    const WallTime now = shard_.clock.wall();
+    return std::chrono::floor<milliseconds>(
+        now - std::min(now, oldest == passed_.end() ? now : oldest->time));
+  }
+
+  Shard shard_;
+  sql::Database& database_;
+  const Options& options_;
+  SampleBoard& board_;
+  outbox::LogOptions log_options_;
+  outbox::LogStatements statements_ =
+      outbox::make_stream_statements(options_.table, options_.marks());
+  // Its marks have the slot as `s1`, and the time of their place as `last_id`.
+  Checkpoints checkpoints_{database_, shard_.log, log_options_, statements_};
+  std::unique_ptr<Alarm> alarm_ = shard_.clock.make_alarm();
+  std::optional<Checkpoints::Mark> stored_;
+  int64_t generation_ = 0;
+
+  // A change goes from the stream through these, in this order.
+  std::unique_ptr<sql::ReplicationStream> stream_;
+  std::optional<Loader> loader_;
+  std::optional<Changes> changes_;
+  std::deque<Change> queue_;
+  ToastReader toast_{database_, shard_.log, options_};
+  std::deque<Passed> passed_;  // with the relay, and not in a checkpoint yet
+
+  uint64_t serial_ = 0;
+  uint64_t change_serial_ = 0;  // of the last change
+  uint64_t stream_serial_ = 0;  // the positions up to here are of an earlier slot
+  size_t unsettled_bytes_ = 0;
+  std::string truncated_;  // the table whose truncate is with the relay
+  Survey survey_;
+  std::optional<outbox::SlotState> slot_;
+  SteadyTime survey_at_{}, place_at_{}, failing_since_{};
+  std::set<std::string> said_;
+  std::string load_error_;
+  std::optional<Error> trouble_;
+  int failures_ = 0;
+  int failed_leases_ = 0;
+  bool unreadable_ = false;
+};
+
+}  // namespace
+
+std::string source_ddl(const Options& options) {
+  return outbox::mark_ddl(options.table, options.marks()) + loads_ddl(options);
+}
+
+std::unique_ptr<outbox::LogSource> make_source(const Shard& shard, sql::Database& database,
+                                               const Options& options, SampleBoard& board,
+                                               outbox::LogOptions log) {
+  return std::make_unique<CaptureSource>(shard, database, options, board, std::move(log));
+}
+
+}  // namespace drom::capture

@@ -1,0 +1,225 @@
+"""`debezium-postgres:` on a real server. Arguments: the program `drom`, and tests."""
+import json
+import subprocess
+import sys
+import unittest
+
+from capture import COLUMNS, PROGRAM, RECORD, TYPE_DDL, TYPES, Capture, large, typed_rows
+
+ITEMS = "CREATE TABLE items (id integer PRIMARY KEY, n integer)"
+
+
+def by_key(messages):
+    out = {}
+    for operation, key, body in messages:
+        out.setdefault(key and tuple(key.values()), []).append((operation, body))
+    return out
+
+
+class Changes(Capture):
+    def test_each_type_reaches_a_second_table_unchanged_by_load_and_by_stream(self):
+        self.sql(f"""{TYPE_DDL}; CREATE TABLE typed (id integer PRIMARY KEY, {COLUMNS}, grid integer[][]); CREATE TABLE copy (LIKE typed);
+            INSERT INTO typed {typed_rows(0)}; UPDATE typed SET grid = '{{{{1,2}},{{3,NULL}}}}';
+            ALTER DATABASE {self.sql("SELECT current_database()")[0][0]} SET TimeZone = 'Asia/Kolkata'""")
+        self.start("public.typed", f"""to: "sql:INSERT INTO copy VALUES ({", ".join(":#" + name for name in ["id", *TYPES, "grid"])})" """)
+        self.until(lambda: self.cluster.count("copy") == 7, "the load")
+        self.sql(f"INSERT INTO typed {typed_rows(10)}")
+        self.until(lambda: self.cluster.count("copy") == 14, "the stream")
+        self.assertEqual(*(self.sql(f"SELECT t::text FROM {table} AS t ORDER BY id") for table in ("typed", "copy")))
+
+    def test_keys_toast_partitions_columns_and_truncates(self):
+        self.sql(f"""CREATE TABLE docs (a text, b integer, n integer, body text, secret text, PRIMARY KEY (b, a)) PARTITION BY LIST (b);
+            CREATE TABLE docs_1 PARTITION OF docs FOR VALUES IN (1); CREATE TABLE docs_2 PARTITION OF docs DEFAULT;
+            INSERT INTO docs VALUES ('x/y', 1, 0, {large(1)}, 'hidden')""")
+        first, second = (self.sql("SELECT " + large(seed))[0][0] for seed in (1, 2))
+        self.start("public.docs.*", columnExcludeList="public.docs.secret")
+        row = {"a": "x/y", "b": 1, "n": 0, "body": first}
+        self.assertEqual(self.got(1), [("r", {"b": 1, "a": "x/y"}, row)])
+        self.sql("UPDATE docs SET n = 1")
+        self.assertEqual(self.got(1)[0][::2], ("u", row | {"n": 1}))
+        self.sql("UPDATE docs SET a = 'z'")
+        self.assertEqual(by_key(self.got(2)), {(1, "x/y"): [("d", None)], (1, "z"): [("c", row | {"n": 1, "a": "z"})]})
+        self.sql("ALTER TABLE docs ADD more numeric[], ALTER n TYPE text; UPDATE docs SET b = 2, more = '{1.10}', body = " + large(2))
+        moved = {"a": "z", "b": 2, "n": "1", "body": second, "more": [1.1]}
+        self.assertEqual(by_key(self.got(2)), {(1, "z"): [("d", None)], (2, "z"): [("c", moved)]})
+        self.sql("UPDATE docs SET n = 2; DELETE FROM docs; INSERT INTO docs VALUES ('a', 1); TRUNCATE docs; INSERT INTO docs VALUES ('b', 1)")
+        messages = self.got(5)
+        self.assertEqual(by_key(messages)[2, "z"], [("u", moved | {"n": "2", "body": "__debezium_unavailable_value"}), ("d", None)])
+        self.assertEqual([message[:2] for message in messages[3:]], [("t", None), ("c", {"b": 1, "a": "b"})])
+
+    def test_a_table_without_identity_is_never_published(self):
+        self.sql("CREATE TABLE notes (n integer); INSERT INTO notes SELECT g / 2 FROM generate_series(2, 601) AS g")
+        refused = self.prepare("public.notes").start()
+        self.assertNotEqual(refused.process.wait(60), 0)
+        cure = "ALTER TABLE public.notes REPLICA IDENTITY FULL;"
+        self.assertIn(cure, refused.log())
+        self.assertIn(cure, self.drom("doctor"))
+        self.sql("UPDATE notes SET n = n; " + cure)
+        self.start("public.notes")
+        self.until(lambda: self.sql("SELECT count(DISTINCT id) FROM got") == [["600"]], "equal rows have ids of their own")
+        self.assertEqual(sorted(body["n"] for _, _, body in self.got(600)), [n // 2 for n in range(2, 602)])
+        self.sql("UPDATE notes SET n = 0 WHERE n = 1; DELETE FROM notes WHERE n = 2")
+        self.assertEqual(self.got(4), [("u", None, {"n": 0})] * 2 + [("d", None, None)] * 2)
+        self.assertIn("0 errors", self.drom("doctor"))
+
+    def test_a_failing_change_holds_its_key_and_a_truncate_until_it_is_edited(self):
+        self.sql("CREATE TABLE items (id integer PRIMARY KEY, n integer, bytes bytea)")
+        self.start("public.items", 'validate: { simple: "${body} == null || ${body[n]} != 13" }, ' + RECORD
+                   + ', filter: { simple: "${body} != null", steps: [to: "sql:INSERT INTO kept VALUES (:#bytes)"] }',
+                   snapshotMode="no_data", maximumAttempts=2, initialDelay=10)
+        self.sql("CREATE TABLE kept (bytes bytea); INSERT INTO items VALUES (1, 13, '\\x00ff'), (2, 0, '\\x00ff'); UPDATE items SET n = 1")
+        self.assertEqual([(key["id"], body["n"]) for _, key, body in self.got(2)], [(2, 0), (2, 1)])
+        self.until(lambda: "public.items/1" in self.drom("status") and "parked" in self.drom("dlq", "list", "--routes"), "it is set aside")
+        self.engine.kill()
+        engine = self.start("public.items", RECORD + ', filter: { simple: "${body} != null", steps: [to: "sql:INSERT INTO kept VALUES (:#bytes)"] }',
+                            snapshotMode="no_data")
+        self.sql("UPDATE items SET n = 2; TRUNCATE items")
+        self.assertEqual([(key["id"], body["n"]) for _, key, body in self.got(1)], [(2, 2)])
+        self.until(lambda: "wait at a truncate of public.items" in engine.log() and not engine.ready(), "the truncate waits")
+        (self.cluster.folder / "row").write_text('{"id": 1, "n": 14, "bytes": "AP8="}')
+        self.drom("dlq", "edit", "1", "--file", str(self.cluster.folder / "row"), "--routes")
+        self.assertEqual([body and body["n"] for _, _, body in self.got(4)], [14, 1, 2, None])
+        self.assertEqual(self.sql("SELECT DISTINCT bytes FROM kept"), [["\\x00ff"]])
+        self.until(engine.ready, "it is ready again")
+
+    def test_tables_are_added_and_loaded_again_while_it_runs(self):
+        self.sql(f"{ITEMS}; CREATE TABLE later (LIKE items INCLUDING ALL); INSERT INTO items VALUES (1, 0); INSERT INTO later VALUES (7, 0)")
+        engine = self.start("public.items.*", truncateBeforeLoad=True)
+        self.assertEqual(self.got(2), [("t", None, None), ("r", {"id": 1}, {"id": 1, "n": 0})])
+        self.sql("UPDATE drom_capture_shop_tables SET requested = now()")
+        self.assertEqual([message[0] for message in self.got(2)], ["t", "r"])
+        engine.stop()
+        writer = self.session("BEGIN; INSERT INTO later VALUES (8, 0)")  # before the table is published
+        self.sql("UPDATE items SET n = 1")
+        self.start("public.items,public.later")
+        self.assertEqual(self.got(1), [("u", {"id": 1}, {"id": 1, "n": 1})])
+        self.until(lambda: "1 table to load, first public.later" in self.drom("status"), "the load waits")
+        writer.communicate("COMMIT")
+        self.assertEqual(sorted(by_key(self.got(2))), [(7,), (8,)])
+
+    def test_no_loaded_row_is_older_than_a_change_before_it_also_after_a_kill(self):
+        self.sql(f"{ITEMS}; INSERT INTO items SELECT g, 0 FROM generate_series(1, 1500) AS g; CREATE TABLE stop ()")
+        steps = f"transacted: {{ steps: [idempotentConsumer: {{ header: eventId, idempotentRepository: inbox, steps: [{RECORD}] }}] }}"
+        route = ("public.items", steps, "- beans: [{ name: inbox, type: drom.sqlIdempotentRepository }]")
+        self.start(*route, incrementalSnapshotChunkSize=32)
+        writer = self.session("SET synchronous_commit = off")
+        print("""DO $$ DECLARE k integer; BEGIN WHILE NOT EXISTS (SELECT FROM stop) LOOP
+            k := coalesce((SELECT (position::json ->> 1)::integer FROM drom_capture_shop_tables), 0) + floor(random() * 200);
+            UPDATE items SET n = n + 1 WHERE id = k; PERFORM pg_sleep(0.005); COMMIT; END LOOP; END $$;""", file=writer.stdin, flush=True)
+        self.until(lambda: self.sql("SELECT 1 FROM drom_capture_shop_tables WHERE position IS NOT NULL OR begun IS NOT NULL"), "the load is under way")
+        self.engine.kill()
+        self.start(*route, incrementalSnapshotChunkSize=32)
+        self.until(lambda: self.sql("SELECT 1 FROM drom_capture_shop_tables WHERE position IS NULL"), "the load ends")
+        self.sql("INSERT INTO stop DEFAULT VALUES")
+        writer.communicate()
+        self.until(lambda: not self.sql("SELECT id, n FROM items EXCEPT SELECT (body::json ->> 'id')::integer, (body::json ->> 'n')::integer FROM got"),
+                   "each row has arrived as it is")
+        for key, messages in by_key(self.got(1500)).items():
+            numbers = [body["n"] for _, body in messages]
+            self.assertEqual(numbers, sorted(numbers), key)
+
+    def test_a_lost_slot_stops_the_route_with_its_cure_or_loads_again(self):
+        self.sql(f"{ITEMS}; INSERT INTO items VALUES (1, 0)")
+        self.start("public.items")
+        self.got(1)
+        self.engine.stop()
+        self.drop_slot()
+        self.sql("UPDATE items SET n = 1")
+        stopped = self.prepare("public.items").start()
+        self.until(lambda: "changes can be missing" in stopped.log() and not stopped.ready(), "it stops")
+        self.assertIn("changes can be missing", self.drom("status"))
+        self.sql(self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0].replace("; ", "; COMMIT; "))
+        self.until(stopped.ready, "it goes on")
+        self.sql("UPDATE items SET n = 2")
+        self.assertEqual(self.got(1), [("u", {"id": 1}, {"id": 1, "n": 2})])
+        stopped.stop()
+        self.sql("UPDATE items SET n = 3")
+        self.sql(f"SELECT pg_replication_slot_advance('{self.slot}', pg_current_wal_lsn())")
+        self.start("public.items", snapshotMode="when_needed")
+        self.assertEqual(self.got(1), [("r", {"id": 1}, {"id": 1, "n": 3})])
+
+    def test_a_quiet_table_holds_no_log(self):
+        self.sql(ITEMS)
+        engine = self.start("public.items")
+        self.sql("CREATE TABLE busy AS SELECT generate_series(1, 10000)")
+        at = self.sql("SELECT pg_current_wal_lsn()")[0][0]
+        self.until(lambda: self.sql(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{self.slot}' AND confirmed_flush_lsn >= '{at}'"),
+                   "the slot passes the other table")
+        self.assertRegex(self.drom("status"), rf"slot {self.slot} is \d+ MiB behind, and retains \d+ MiB of WAL")
+        for metric in "lag_seconds", "lag_bytes", "retained_bytes":
+            self.assertIn(f'drom_capture_{metric}{{source="debezium-postgres:shop"}}', engine.page("/metrics")[1])
+
+    def test_a_change_keeps_its_id_in_a_split_a_saga_and_a_dead_letter(self):
+        self.sql(f"{ITEMS}; CREATE TABLE calls (id text)")
+        more = """- beans: [{ name: sagas, type: drom.sqlSagaService }]
+- errorHandler: { deadLetterChannel: { deadLetterUri: "dead-letters:shop" } }
+- from: { uri: "direct:step", steps: [to: "sql:INSERT INTO calls VALUES (:#${body[id]})"] }"""
+        saga = 'saga: { name: one, correlation: { header: eventId }, steps: [sagaStep: { name: a, action: "direct:step" }] }'
+        self.start("public.items", f'split: {{ constant: "a,b", steps: [{RECORD}] }}, validate: {{ simple: "${{body[n]}} != 13" }}, {saga}', more,
+                   snapshotMode="no_data")
+        self.sql("INSERT INTO items VALUES (1, 13), (2, 0); UPDATE items SET n = 1 WHERE id = 1")
+        self.until(lambda: self.cluster.count("calls") == 2 and self.cluster.count("drom_timer") == 1, "two sagas and a dead letter")
+        ids = self.sql("SELECT id FROM got WHERE key LIKE '%1%' ORDER BY seq")
+        self.assertEqual((len(ids), ids[0]), (4, ids[1]))
+        self.assertIn(ids[0][0], self.drom("dlq", "list", "--json", "--routes"))
+
+    def test_a_dry_run_creates_no_slot(self):
+        self.sql(ITEMS)
+        engine = self.prepare("public.items", "to: log:x", noSuchOption=1)
+        engine.command += ["--stub", "*"]
+        self.until(engine.start().ready, "the start")
+        self.assertEqual(self.sql(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{self.slot}' UNION SELECT 1 FROM pg_publication"), [])
+
+    def test_the_template_keeps_its_copy_in_step(self):
+        self.sql("CREATE TABLE customers (id bigint PRIMARY KEY, name text, email text); INSERT INTO customers VALUES (1, 'Ada'), (2, 'Bo')")
+        self.slot, project = "customers_copy", self.cluster.folder / "project"
+        subprocess.run([PROGRAM, "init", "table-capture", project], check=True, capture_output=True)
+        server = dict(word.split("=") for word in self.cluster.url.split())
+        engine = self.prepare("")
+        engine.command[engine.command.index("run") + 1] = str(project)
+        engine.command += ["-D", "source.host=127.0.0.1", "-D", "source.port=" + server["port"], "-D", "source.database=" + server["dbname"],
+                           "-D", "copy.url=postgresql://postgres@127.0.0.1:{port}/{dbname}".format(**server)]
+        self.until(engine.start().ready, "the start")
+        for change in "", "UPDATE customers SET id = 3, email = 'a' WHERE id = 1", "TRUNCATE customers; INSERT INTO customers VALUES (4)":
+            self.sql(change or "SELECT")
+            self.until(lambda: self.sql("TABLE customers ORDER BY id") == self.sql("TABLE customers_copy ORDER BY id"), "the copy is equal")
+
+
+class Import(Capture):
+    CONNECTOR = {"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput", "topic.prefix": "shop",
+                 "database.hostname": "db", "database.password": "s3cret", "tasks.max": 1, "poll.interval.ms": "5",
+                 "decimal.handling.mode": "STRING", "table.whitelist": r"public\.a,public.b"} | {
+                     f"{part}.converter{name}": value for part in ("key", "value")
+                     for name, value in (("", "org.apache.kafka.connect.json.JsonConverter"), (".schemas.enable", "false"))}
+
+    def convert(self, content, code):
+        (self.cluster.folder / "connector").write_bytes(content)
+        ran = subprocess.run([PROGRAM, "import-debezium", self.cluster.folder / "connector"], capture_output=True, text=True, check=False)
+        self.assertEqual(ran.returncode, code, ran.stderr)
+        self.assertNotIn("s3cret", ran.stdout + ran.stderr)
+        if code < 2:
+            (self.cluster.folder / "route.yaml").write_text(ran.stdout)
+            subprocess.run(["env", "PGPASSWORD=x", PROGRAM, "validate", self.cluster.folder / "route.yaml"], check=True, stdout=subprocess.DEVNULL)
+        return ran.stdout, ran.stderr
+
+    def test_json_and_properties_give_one_route_however_they_are_saved(self):
+        route, _ = self.convert(json.dumps({"name": "shop", "config": self.CONNECTOR}).encode(), 0)
+        for line in 'takeOver: "true"', 'decimalHandlingMode: "string"', r'tableIncludeList: "public\\.a,public.b"':
+            self.assertIn(line, route)
+        lines = "".join(f"{name} = {value}\r\n\r\n" for name, value in self.CONNECTOR.items()).replace("\\", "\\\\")
+        for content in lines.encode("utf-8-sig"), lines.encode("utf-16"), json.dumps(self.CONNECTOR).encode("utf-16"):
+            self.assertEqual(self.convert(content, 0)[0], route)
+        self.convert(b"{", 78)
+        self.convert(b"connector.class=io.debezium.connector.mysql.MySqlConnector", 78)
+
+    def test_it_names_what_it_cannot_honour_and_the_steps_for_another_plugin(self):
+        others = {"snapshot.mode": "always", "message.key.columns": "a:b", "slot.drop.on.stop": "true", "value.converter.schemas.enable": "true",
+                  "transforms.t.type": "org.example.Mask", "producer.override.sasl.jaas.config": "s3cret"}
+        route, said = self.convert(json.dumps(self.CONNECTOR | others | {"transforms": "t", "plugin.name": "decoderbufs"}).encode(), 1)
+        self.assertEqual(sorted(line.split(": ")[1] for line in said.splitlines() if line.startswith("not honoured")), sorted(others))
+        self.assertIn("pg_create_logical_replication_slot('debezium_drom', 'pgoutput')", said)
+        self.assertNotIn("takeOver", route)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])

@@ -1,0 +1,82 @@
+"""Two processes keep a copy of a table through kills and failovers. Arguments: the program `drom`, and cases."""
+import pathlib
+import random
+import sys
+import time
+import unittest
+
+from capture import Capture, large
+from database_pairs import PostgresPair
+from topology import Engine, repeating, until
+
+TEMPLATE = pathlib.Path(__file__).parents[4] / "examples/table_capture/copy.yaml"
+ROWS = "SELECT id, name, md5(email) FROM %s ORDER BY id"
+
+
+class Campaign(Capture):
+    def test_the_copy_ends_equal_to_its_table(self):
+        pair, dice = self.enterContext(PostgresPair()), random.Random(65)
+        pair.sql(f"""CREATE TABLE customers (id bigint PRIMARY KEY, name text, email text); CREATE SEQUENCE ids START 5000;
+            INSERT INTO customers SELECT g, 'a', CASE WHEN g % 50 = 0 THEN {large(0)} END FROM generate_series(1, 3000) AS g""")
+        route = TEMPLATE.read_text().replace("slotName:", "lease: 2s\n        incrementalSnapshotChunkSize: 100\n        slotName:")
+        route = route.replace('databasePort: "{{source.port}}"', "dataSource: source").replace("  database", "  # database")
+        route = route.replace("drom.sqlIdempotentRepository", "drom.sqlIdempotentRepository\n      properties: { dataSource: copy }")
+        route = route.replace('[id]}"', '[id]}?dataSource=#copy"').replace("customers_copy\n                          -", "customers_copy?dataSource=#copy\n                          -")
+        route = route.replace("excluded.email", "excluded.email?dataSource=#copy")
+        route += f'- beans: [{{ name: source, type: drom.postgres, properties: {{ url: "{pair.url}" }} }}]\n'
+        url = "postgresql://postgres@127.0.0.1:{port}/{dbname}".format(**dict(word.split("=") for word in self.cluster.url.split()))
+        engines = [Engine(pair.folder, f"engine{i}", route, "-D", "copy.url=" + url) for i in range(2)]
+        for engine in engines:
+            self.engine = engine.start()
+            self.addCleanup(engine.kill)
+            self.until(engine.ready, "the start")
+
+        def write():
+            some = f"id IN (SELECT id FROM customers WHERE id % 97 = {dice.randrange(97)} LIMIT %d)".replace("% 97", "%% 97")
+            pair.primary.tries(f"""BEGIN; UPDATE customers SET name = md5(random()::text) WHERE {some % 20};
+                UPDATE customers SET id = nextval('ids') WHERE {some % 2}; DELETE FROM customers WHERE {some % 2};
+                INSERT INTO customers VALUES (nextval('ids'), 'b', {large(dice.random())}), (nextval('ids'), 'c', NULL); COMMIT""")
+
+        def kill_some(count):
+            for _ in range(count):
+                time.sleep(dice.uniform(0.5, 4))
+                victim = dice.choice(engines)
+                victim.kill()
+                victim.start()
+
+        def compare(after):
+            began = time.monotonic()
+            self.until(lambda: [list(row) for row in pair.sql(ROWS % "customers")] == self.sql(ROWS % "customers_copy"), f"equal after {after}")
+            print(f"{after}: equal after {time.monotonic() - began:.1f} s", flush=True)
+
+        with repeating(write, 0.05):
+            kill_some(8)
+        compare("kills")
+        for failover in range(2):
+            with repeating(write, 0.05):
+                pair.fall_behind()  # the copy gets changes that the failover takes back
+                time.sleep(2)
+                pair.primary.node.kill()
+                pair.promote()
+                kill_some(5)
+            compare(f"failover {failover + 1}")
+            pair.rejoin()
+        self.assertIn("all tables are loaded again", "".join(engine.log() for engine in engines))
+        self.assertEqual(pair.sql("SELECT count(*) FROM drom_capture_customers"), [("0",)])
+
+    def test_a_transaction_of_a_million_rows_takes_little_memory(self):
+        self.sql("CREATE TABLE items (id integer PRIMARY KEY, note text)")
+        engine = self.start("public.items", 'filter: { simple: "${body[id]} == 1000000", steps: [log: the last row] }', snapshotMode="no_data")
+
+        def megabytes():
+            return int(pathlib.Path(f"/proc/{engine.process.pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1024
+
+        idle = megabytes()
+        self.sql("INSERT INTO items SELECT g, md5(g::text) FROM generate_series(1, 1000000) AS g")
+        until(lambda: "the last row" in engine.log(), "all rows pass")
+        print(f"peak memory: {idle:.0f} MB idle, {megabytes():.0f} MB after the transaction")
+        self.assertLess(megabytes() - idle, 30)  # the optimised program needs less than 30 MB when idle
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
