@@ -5,6 +5,7 @@
 #include "admin/timeline.hpp"
 #include "base/utf8.hpp"
 #include "history/history.hpp"
+#include "sql/data_source.hpp"
 
 namespace drom::admin {
 namespace {
@@ -71,6 +72,9 @@ std::vector<sql::Database*> databases_of(Engine& engine) {
     if (auto* const database = engine.registry().find<sql::Database>(name);
         std::ranges::find(out, database) == out.end())
       out.push_back(database);
+  for (const auto& database :
+       engine.context().shared<sql::UnnamedDatabases>(std::make_shared<sql::UnnamedDatabases>).all)
+    out.push_back(database.get());
   return out;
 }
 

@@ -12,4 +12,10 @@ namespace drom::sql {
 // `reference` is a bean name, also as "#name" or "#bean:name"; empty: the only data source.
 Result<Database*> find_data_source(const Registry& registry, std::string_view reference);
 
+// The databases that endpoints make for themselves, as Lifetime::shared(). No option can name them, and
+// the commands of operators treat them like data sources.
+struct UnnamedDatabases {
+  std::vector<std::shared_ptr<Database>> all;
+};
+
 }  // namespace drom::sql

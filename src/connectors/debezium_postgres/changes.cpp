@@ -76,15 +76,16 @@ void Changes::take_event(sql::WalEvent& event, std::deque<Change>& out) {
       xid_ = event.xid;
       time_ = event.committed;
       record_ = 0;
-      return;
+      return loader_.reached(event.lsn, out);
     case Kind::commit:
       here_ = {};
       move_to({event.lsn, 0});
-      return;
+      return loader_.reached(event.lsn, out);
     case Kind::keepalive:
-      if (here_.lsn == 0 && move_to({event.lsn, 0})) time_ = event.sent;
-      return;
-    case Kind::message: return loader_.saw_message(event, out);
+      if (here_.lsn != 0) return;
+      if (move_to({event.lsn, 0})) time_ = event.sent;
+      return loader_.reached(event.lsn, out);
+    case Kind::message: return;
     case Kind::insert: return add_change('c', *event.relation, event, out);
     case Kind::update: return add_change('u', *event.relation, event, out);
     case Kind::remove: return add_change('d', *event.relation, event, out);

@@ -17,10 +17,9 @@ namespace {
 constexpr int64_t kSecondUs = 1'000'000;
 constexpr int64_t kDayUs = 86'400 * kSecondUs;
 constexpr int64_t kMonthUs = 2'629'800 * kSecondUs;  // a twelfth of 365.25 days
-// The JDBC driver's numbers for the infinite timestamps and dates.
-constexpr int64_t kTimestampMax = 9'223'372'036'825'200'000;
-constexpr int64_t kTimestampMin = -9'223'372'036'832'400'000;
-constexpr std::string_view kDateMax = "-2147472692", kDateMin = "-2147472691";
+// Debezium's numbers for the infinite dates, and for such timestamps in milliseconds.
+constexpr int64_t kMillisMax = 9'223'372'036'825'200'000, kMillisMin = -9'223'372'036'832'400'000;
+constexpr std::string_view kDateMax = "2146033979", kDateMin = "-2147472691";
 
 // No text here needs an escape.
 void append_word(std::string& out, std::string_view word) {
@@ -135,8 +134,8 @@ std::string money_digits(std::string_view text) {
 }
 
 void append_timestamp(std::string& out, std::string_view text, bool in_ms) {
-  if (text.ends_with("infinity"))
-    return append_json(out, Value(text[0] == '-' ? kTimestampMin : kTimestampMax));
+  if (text == "infinity") return append_json(out, Value(in_ms ? kMillisMax : INT64_MAX));
+  if (text == "-infinity") return append_json(out, Value(in_ms ? kMillisMin : INT64_MIN));
   const int64_t days = take_date(text), us = take_clock_us(text);
   // The last years of PostgreSQL's range overflow, as they do in Debezium.
   const auto all_us = static_cast<uint64_t>(days) * kDayUs + static_cast<uint64_t>(us);

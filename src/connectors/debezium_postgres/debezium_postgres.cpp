@@ -58,6 +58,9 @@ Result<sql::Database*> own_database([[maybe_unused]] const Config& config,
       sql::make_postgres_from(name, "", std::move(keywords), {}, defaults, context);
   if (!made) return made.error();
   sql::add_source_check(context, **made, defaults);
+  context.shared<sql::UnnamedDatabases>(std::make_shared<sql::UnnamedDatabases>)
+      .all.push_back(*made);
+  context.on_start(name, [database = *made] { return database->open(); });
   context.on_stop(name, [database = *made] { return database->close(); });
   return made->get();
 #else

@@ -15,7 +15,7 @@ constexpr size_t kReadBytes = 2 << 20;
 constexpr milliseconds kAfterWait{200};
 constexpr milliseconds kAfterError{2000};
 constexpr size_t kRowsInPageMax = 291;
-constexpr std::string_view kWatermark = "drom.load";
+
 constexpr const char* kRequest = "(extract(epoch FROM requested) * 1000000)::bigint";
 constexpr const char* kIsDue =
     "requested IS NOT NULL AND (begun IS DISTINCT FROM requested OR position IS NOT NULL)";
@@ -217,14 +217,19 @@ async<Result<void>> Loader::read_chunk(const Table& table, Load& load) {
     load.position.clear();
   load.rows = std::min(load.rows, options_.chunk_rows);
   const List position(load.position.begin() + (load.position.empty() ? 0 : 1), load.position.end());
-  const std::string watermark = shard_.rng.uuid();
+
   std::vector<sql::Command> commands;
   commands.push_back({"SET TRANSACTION ISOLATION LEVEL READ COMMITTED", {}});
   commands.push_back(text_settings());
   commands.push_back(chunk_command(table, shape, position, load.rows));
   commands.push_back(definition_command(table.relation.id));  // under the lock of that read
+  // The commit of a write flushes the log, so the stream passes the watermark at once.
   commands.push_back(
-      {"SELECT pg_logical_emit_message(true, $1::text, $2::text)::text", {kWatermark, watermark}});
+      {"UPDATE " + options_.loads_table() + " SET stamp = stamp WHERE name = $1::text",
+       {table.name}});
+  commands.push_back(
+      {"SELECT pg_current_wal_insert_lsn()::text, set_config('synchronous_commit', 'local', true)",
+       {}});
   if (shape.key.empty()) commands.push_back({kSize, {int64_t{table.relation.id}}});
   Result<std::unique_ptr<sql::Transaction>> begun = co_await database_.begin();
   if (!begun) co_return begun.error();
@@ -242,6 +247,7 @@ async<Result<void>> Loader::read_chunk(const Table& table, Load& load) {
     load.position.clear();  // VACUUM FULL has moved the rows
     co_return Result<void>();
   }
+  const sql::Lsn watermark = sql::parse_lsn((*read)[5].rows.at(0).at(0).raw()).value_or(0);
   chunk_.emplace(Chunk{load.shape, snapshot, watermark, {}, {}, {table.name, load.request, {}}});
   take_rows(table, load, (*read)[2], size);
   co_return Result<void>();
@@ -296,12 +302,13 @@ void Loader::drop(const Shape& shape, const List& row) {
     if (std::exchange(chunk_->rows[at->second].shape, nullptr)) return;
 }
 
-void Loader::saw_message(const sql::WalEvent& message, std::deque<Change>& out) {
-  if (!chunk_ || message.prefix != kWatermark || message.content != chunk_->watermark) return;
+void Loader::reached(sql::Lsn lsn, std::deque<Change>& out) {
+  if (!chunk_ || lsn < chunk_->watermark) return;
+  const WallTime now = shard_.clock.wall();
   Chunk chunk = *std::exchange(chunk_, std::nullopt);
   for (Change& row : chunk.rows) {
-    row.lsn = message.lsn;
-    row.time = message.sent;
+    row.lsn = lsn;
+    row.time = now;
     if (row.shape) out.push_back(std::move(row));
   }
   const Progress& progress = chunk.progress;

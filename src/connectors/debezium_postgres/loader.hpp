@@ -1,9 +1,9 @@
 // Loads the rows that a table has, one chunk at a time, beside the stream. Event loop thread.
 //
-// The transaction that reads a chunk also writes a watermark to the log. The chunk is delivered where
-// the watermark comes in the stream, without the keys that have changed since its snapshot: the
-// stream has their newer rows. So no row is older than a change before it. Pattern: DBLog (Andreakis
-// and Papapanagiotou, 2020), with a snapshot in place of the low watermark.
+// A chunk is delivered where the stream passes the end that the log had after the read. It lacks the
+// keys that have changed since its snapshot: the stream has their newer rows. So no row is older than
+// a change before it. Pattern: DBLog (Andreakis and Papapanagiotou, 2020). Its watermarks are not
+// written, because a Debezium connector on the same database would send them on.
 #pragma once
 
 #include <deque>
@@ -40,10 +40,11 @@ class Loader {
   // Reads the next chunk if one is due, or adds the truncate that begins a load. Call it only when
   // all earlier changes are delivered to the relay. After an error that table rests for a moment.
   async<Result<void>> advance(const Survey& survey, std::deque<Change>& out);
+
   // Each change of the stream, in order.
   void saw(const Change& change);
-  // Adds the chunk if this message is its watermark.
-  void saw_message(const sql::WalEvent& message, std::deque<Change>& out);
+  // All commits before `lsn` have come, and no later one. Adds the chunk if it has waited for that.
+  void reached(sql::Lsn lsn, std::deque<Change>& out);
 
  private:
   struct Load {
@@ -60,7 +61,7 @@ class Loader {
   struct Chunk {
     ShapePtr shape;
     outbox::SnapshotFilter snapshot;
-    std::string watermark;
+    sql::Lsn watermark = 0;
     std::vector<Change> rows;                             // one without a shape is dropped
     std::unordered_multimap<std::string, size_t> by_key;  // filled at the first need
     Progress progress;

@@ -188,13 +188,13 @@ class CaptureSource final : public outbox::LogSource {
     passed_.clear();
     unsettled_bytes_ = 0;
     failures_ = 0;
+    loader_.emplace(shard_, database_, options_);
     start_at(stored_ ? stored_->place : outbox::StreamPlace());
   }
 
   void start_at(outbox::StreamPlace place) {
     queue_.clear();
     truncated_.clear();
-    loader_.emplace(shard_, database_, options_);
     changes_.emplace(database_, shard_.log, options_, *loader_, place);
     survey_at_ = place_at_ = {};
   }
@@ -233,6 +233,7 @@ class CaptureSource final : public outbox::LogSource {
     if (!slot->continues) {
       std::deque<Change> waiting = std::move(queue_);
       start_at({slot->begins, 0});
+
       for (Change& change : waiting) change.place = {};
       queue_ = std::move(waiting);
       stream_serial_ = serial_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/charset.hpp"
+#include "base/stated_charset.hpp"
 #include "base/text.hpp"
 #include "config/properties.hpp"
 #include "connectors/debezium_postgres/options.hpp"
@@ -170,14 +172,13 @@ class Planner {
 
   void add_steps(const std::string& plugin, const std::string& name) {
     const std::string check =
-        "Run `drom doctor` on this file; the reader needs tables of its own in the database.";
+        "Run `drom doctor` on the route. It needs tables drom_* in the database, which no connector should capture.";
     if (plugin == "pgoutput") {
       parameters_["takeOver"] = "true";
       out_.steps.insert(
           out_.steps.end(),
-          {check, "Start the route. It waits while the connector reads the slot.",
-           "Stop the connector " + name +
-               " once its first snapshot is complete. The route goes on from its slot."});
+          {check, "Stop the connector " + name + ", once its first snapshot is complete.",
+           "Start the route. It goes on from the connector's slot."});
       return;
     }
     const std::string slot = take("slot.name", "debezium");
@@ -243,8 +244,12 @@ class Planner {
 }  // namespace
 
 Result<void> read_settings(std::string_view bytes, const std::string& file, Settings& out) {
-  const Value content = Bytes(std::string(bytes));
-  const std::string_view text = content.letters();
+  // Java reads properties as ISO 8859-1.
+  Result<std::string> decoded =
+      decode_text(bytes, marked_charset(bytes).empty() ? "UTF-8" : marked_charset(bytes));
+  if (!decoded) decoded = decode_text(bytes, "ISO-8859-1");
+  if (!decoded) return decoded.error();
+  const std::string_view text = *decoded;
   const auto add = [&](std::string_view name, std::string_view value) {
     for (const std::string_view prefix : {"debezium.source.", "debezium."})
       if (name.starts_with(prefix)) name.remove_prefix(prefix.size());

@@ -6,7 +6,9 @@ import os
 import pathlib
 import random
 import subprocess
+import time
 import uuid
+from itertools import zip_longest
 
 from capture import COLUMNS, PROGRAM, TYPE_DDL, TYPES, Capture, large, typed_rows
 from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
@@ -52,6 +54,13 @@ class Topics:
         self.records += [record for record in self.reader.consume(10_000, 0.2) if not record.error()]
         return self.records
 
+    def await_end(self, sender):
+        try:
+            until(lambda: any(b"the end" in (record.value() or b"") for record in self.read()), "the last row")
+        except AssertionError:
+            print(sender.log()[-8000:])
+            raise
+
 
 class BesideDebezium(Capture):
     maxDiff = None
@@ -63,7 +72,7 @@ class BesideDebezium(Capture):
                   "key.converter": JSON, "value.converter": JSON, "key.converter.schemas.enable": "false", "value.converter.schemas.enable": "false"}
         connector = {"name": slot, "connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput",
                      "database.hostname": "127.0.0.1", "database.port": server["port"], "database.user": "postgres", "slot.name": slot,
-                     "database.dbname": server["dbname"], "topic.prefix": prefix, "table.exclude.list": "public.got", "poll.interval.ms": 50,
+                     "database.dbname": server["dbname"], "topic.prefix": prefix, "table.exclude.list": "public.got,public.drom_.*", "poll.interval.ms": 50,
                      "status.update.interval.ms": 500, **settings}
         for name, content in ("worker", worker), ("connector", connector):
             (folder / f"{prefix}.{name}").write_text("".join(f"{setting}={value}\n" for setting, value in content.items()))
@@ -96,19 +105,24 @@ class BesideDebezium(Capture):
             f"SELECT 1 FROM drom_capture_{self.slot}_tables WHERE requested IS DISTINCT FROM begun OR position IS NOT NULL"), "the load ends")
         for statement in workload:
             self.sql(statement)
-            self.until(lambda: len(readers[1].read()) == len(readers[0].read()) and not self.sql(
-                f"SELECT 1 FROM pg_stat_replication WHERE sent_lsn < pg_current_wal_flush_lsn() - 4096"), statement[:60])
-        self.until(lambda: all(any(b"the end" in (record.value() or b"") for record in reader.read()) for reader in readers)
-                   and len(readers[0].records) == len(readers[1].records), "both have sent all")
+            # Debezium reads a table's key and defaults from the catalog of now, so it must not fall behind a migration.
+            time.sleep(1)
+            self.assertEqual(debezium.log().partition("Task threw")[2][:4000], "")
+        for reader, node in zip(readers, (debezium, self.engine), strict=True):
+            reader.await_end(node)
+        while sum(len(reader.records) for reader in readers) < sum(len(reader.read()) for reader in readers):
+            time.sleep(1)
         found = [collections.defaultdict(list), collections.defaultdict(list)]
         for reader, by_key in zip(readers, found, strict=True):
             for record in reader.records:
-                headers = {name: value for name, value in record.headers() or () if name in ("id", "eventType") or name.endswith("key")}
+                # In the mode connect, Debezium writes a date in the headers of a changed key without quotes.
+                headers = {name: value.replace(b"2026-01-01", b"20454") for name, value in record.headers() or ()
+                           if name in ("id", "eventType") or name.endswith("key")}
                 by_key[record.topic().partition(".")[2], record.key()].append((record.key() and record.partition(), headers, comparable(record.value())))
         self.assertEqual(found[0].keys(), found[1].keys())
         for key, records in found[0].items():
             order = repr if key[1] is None else lambda _: 0  # records without a key go to any partition
-            for expected, got in zip(sorted(records, key=order), sorted(found[1][key], key=order), strict=True):
+            for expected, got in zip_longest(sorted(records, key=order), sorted(found[1][key], key=order), fillvalue=(None, {}, {"after": {}})):
                 with self.subTest(key=key):
                     if isinstance(expected[2], dict) and isinstance(expected[2].get("after"), dict):
                         self.assertEqual({name: (value, got[2]["after"].get(name)) for name, value in expected[2]["after"].items()

@@ -12,7 +12,7 @@ ITEMS = "CREATE TABLE items (id integer PRIMARY KEY, n integer)"
 def by_key(messages):
     out = {}
     for operation, key, body in messages:
-        out.setdefault(key and tuple(key.values()), []).append((operation, body))
+        out.setdefault(key and tuple(sorted(key.values(), key=str)), []).append((operation, body))
     return out
 
 
@@ -60,7 +60,7 @@ class Changes(Capture):
         self.assertEqual(sorted(body["n"] for _, _, body in self.got(600)), [n // 2 for n in range(2, 602)])
         self.sql("UPDATE notes SET n = 0 WHERE n = 1; DELETE FROM notes WHERE n = 2")
         self.assertEqual(self.got(4), [("u", None, {"n": 0})] * 2 + [("d", None, None)] * 2)
-        self.assertIn("0 errors", self.drom("doctor"))
+        self.assertIn("no problems found", self.drom("doctor"))
 
     def test_a_failing_change_holds_its_key_and_a_truncate_until_it_is_edited(self):
         self.sql("CREATE TABLE items (id integer PRIMARY KEY, n integer, bytes bytea)")
@@ -128,7 +128,7 @@ class Changes(Capture):
         stopped = self.prepare("public.items").start()
         self.until(lambda: "changes can be missing" in stopped.log() and not stopped.ready(), "it stops")
         self.assertIn("changes can be missing", self.drom("status"))
-        self.sql(self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0].replace("; ", "; COMMIT; "))
+        self.sql(self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0].replace("DELETE", "BEGIN; DELETE").replace("; SELECT", "; COMMIT; SELECT"))
         self.until(stopped.ready, "it goes on")
         self.sql("UPDATE items SET n = 2")
         self.assertEqual(self.got(1), [("u", {"id": 1}, {"id": 1, "n": 2})])
@@ -215,8 +215,9 @@ class Import(Capture):
     def test_it_names_what_it_cannot_honour_and_the_steps_for_another_plugin(self):
         others = {"snapshot.mode": "always", "message.key.columns": "a:b", "slot.drop.on.stop": "true", "value.converter.schemas.enable": "true",
                   "transforms.t.type": "org.example.Mask", "producer.override.sasl.jaas.config": "s3cret"}
-        route, said = self.convert(json.dumps(self.CONNECTOR | others | {"transforms": "t", "plugin.name": "decoderbufs"}).encode(), 1)
+        _, said = self.convert(json.dumps(self.CONNECTOR | others | {"transforms": "t"}).encode(), 1)
         self.assertEqual(sorted(line.split(": ")[1] for line in said.splitlines() if line.startswith("not honoured")), sorted(others))
+        route, said = self.convert(json.dumps(self.CONNECTOR | {"plugin.name": "decoderbufs"}).encode(), 0)
         self.assertIn("pg_create_logical_replication_slot('debezium_drom', 'pgoutput')", said)
         self.assertNotIn("takeOver", route)
 
