@@ -1,0 +1,186 @@
+#include "connectors/mustache/template.hpp"
+
+#include <kainjow/mustache.hpp>
+
+#include "base/text.hpp"
+#include "base/to_number.hpp"
+#include "base/utf8.hpp"
+#include "model/body_text.hpp"
+#include "rt/files/text_file.hpp"
+
+// NOLINTBEGIN(misc-no-recursion): the depth is that of the template, and no file includes itself
+namespace drom::mustache {
+namespace {
+
+namespace library = kainjow::mustache;
+using Part = library::component<std::string>;
+using Tag = library::tag_type;
+
+// Sections in sections multiply the data, so a message could fill the memory or hold the thread.
+constexpr size_t kWorkMax = size_t{64} << 20;  // bytes
+constexpr size_t kSectionWork = 16;
+
+std::string escape_html(const std::string& text) {
+  std::string out;
+  for (const char c : text) {
+    switch (c) {
+      case '&': out += "&amp;"; break;
+      case '<': out += "&lt;"; break;
+      case '>': out += "&gt;"; break;
+      case '"': out += "&quot;"; break;
+      case '\'': out += "&#39;"; break;
+      default: out += c;
+    }
+  }
+  return out;
+}
+
+// A header can have dots in its name.
+const Value* member(const Value* value, std::string_view path) {
+  while (value && !path.empty()) {
+    const Object* const object = value->as_object();
+    if (!object) return nullptr;
+    if (const Value* const whole = object->find(path)) return whole;
+    value = object->find(take_field(path, '.'));
+  }
+  return value;
+}
+
+bool skips_section(const Value& value) {
+  if (value.is_list()) return value.as_list()->empty();
+  if (value.is_text() || value.is_bytes()) return value.raw().empty();
+  return value.is_null() || value == Value(false);
+}
+
+// Walks the library's tree. The library's own renderer would copy all data, print nothing for
+// false, and run a text of the message that has the name of a partial.
+struct Rendering {
+  bool exhausted() const { return out.size() + sections * kSectionWork > kWorkMax; }
+
+  // The innermost section that has the first part of the name decides.
+  Value find(std::string_view name) const {
+    if (name == ".") return *scopes.back();
+    for (auto scope = scopes.rbegin(); scope != scopes.rend(); ++scope) {
+      if (const Value* const value = member(*scope, name)) return *value;
+      if (member(*scope, name.substr(0, name.find('.')))) break;
+    }
+    return {};
+  }
+
+  void write_with(const Value& scope, const Part& section) {
+    ++sections;
+    scopes.push_back(&scope);
+    write(section);
+    scopes.pop_back();
+  }
+
+  void write_section(const Part& section) {
+    const Value value = find(section.tag.name);
+    if (skips_section(value)) return;
+    if (!value.is_list()) return write_with(value, section);
+    for (const Value& item : *value.as_list()) write_with(item, section);
+  }
+
+  void write(const Part& parent) {
+    for (const Part& part : parent.children) {
+      if (exhausted()) return;
+      const std::string& name = part.tag.name;
+      switch (part.tag.type) {
+        case Tag::text: out += part.text; break;
+        case Tag::variable:
+          out += escapes ? escape_html(find(name).to_text()) : find(name).to_text();
+          break;
+        case Tag::unescaped_variable: out += find(name).to_text(); break;
+        case Tag::section_begin: write_section(part); break;
+        case Tag::section_begin_inverted:
+          if (skips_section(find(name))) write(part);
+          break;
+        default: write(part);  // a partial has its file as children
+      }
+    }
+  }
+
+  bool escapes;
+  std::vector<const Value*> scopes;
+  std::string out = {};
+  size_t sections = 0;
+};
+
+// In the order of the text. A section stands at both its ends.
+void list_parts(Part& parent, std::vector<Part*>& out) {
+  for (Part& part : parent.children) {
+    out.push_back(&part);
+    list_parts(part, out);
+    if (part.tag.is_section_begin()) out.push_back(&part);
+  }
+}
+
+// A line that has only blanks and one tag, which is no variable, leaves nothing.
+void drop_lines_of_tags(const std::vector<Part*>& parts) {
+  const auto prints = [](const Part* part) {
+    return part->tag.type == Tag::variable || part->tag.type == Tag::unescaped_variable ||
+           !trim(part->text, " \t\r\n").empty();
+  };
+  const auto is_tag = [](const Part* part) { return !part->is_text(); };
+  for (auto begin = parts.begin(); begin != parts.end();) {
+    auto end = std::find_if(begin, parts.end(), std::mem_fn(&Part::is_newline));
+    if (end != parts.end()) ++end;
+    if (std::none_of(begin, end, prints) && std::count_if(begin, end, is_tag) == 1)
+      std::for_each(begin, end, [](Part* part) { part->text.clear(); });
+    begin = end;
+  }
+}
+
+// Makes a file the children of `root`. `outer` are the files that include it.
+Result<void> parse_file(const std::filesystem::path& path, std::vector<std::string> outer,
+                        Part& root) {
+  const auto wrong = [&](const std::string& what, std::string hint) {
+    return Error(ErrorKind::config, "the template " + path.string() + ": " + what, std::move(hint));
+  };
+  if (std::ranges::count(outer, path.string()) > 0)
+    return wrong("it includes itself", "partials cannot be recursive");
+  outer.push_back(path.string());
+  const std::optional<std::string> read = file::read_text(path);
+  if (!read || find_invalid_utf8(*read) != kNone)
+    return wrong("it is missing or not UTF-8",
+                 "{{>NAME}} is the file NAME beside the template, with the same extension");
+  const std::string text(without_byte_order_mark(*read));
+  library::context<std::string> names;
+  library::context_internal<std::string> state(names);
+  std::string problem;
+  const library::parser<std::string> parser(text, state, root, problem);
+  if (const size_t at = problem.rfind(" at "); at != kNone) {
+    size_t offset = 0;
+    to_number(problem.substr(at + 4), offset);
+    return wrong(error_in_line(text, offset, problem.substr(0, at), "").what,
+                 "a tag ends with }}, and {{#NAME}} with {{/NAME}}");
+  }
+  std::vector<Part*> parts;
+  list_parts(root, parts);
+  drop_lines_of_tags(parts);
+  for (Part* const part : parts) {
+    if (part->tag.type != Tag::partial) continue;
+    const auto file = path.parent_path() / (part->tag.name + path.extension().string());
+    if (Result<void> parsed = parse_file(file.lexically_normal(), outer, *part); !parsed)
+      return parsed;
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Template> load_template(const std::filesystem::path& path, bool escapes) {
+  const auto root = std::make_shared<Part>();
+  if (const Result<void> parsed = parse_file(path.lexically_normal(), {}, *root); !parsed)
+    return parsed.error();
+  return Template([root, escapes](const Value& model) -> Result<std::string> {
+    Rendering rendering{escapes, {&model}};
+    rendering.write(*root);
+    if (!rendering.exhausted()) return std::move(rendering.out);
+    return Error(ErrorKind::data, "the template gives more than 64 MB, or millions of sections",
+                 "split the message first");
+  });
+}
+
+}  // namespace drom::mustache
+// NOLINTEND(misc-no-recursion)

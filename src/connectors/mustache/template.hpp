@@ -1,0 +1,18 @@
+// A Mustache template with its partials, parsed by Kainjow's library. Files are read at load time. Event
+// loop thread only.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+
+#include "drom/base/value.hpp"
+
+namespace drom::mustache {
+
+// The text for the members of an object. Errors: data.
+using Template = std::function<Result<std::string>(const Value& model)>;
+
+// `escapes`: {{name}} is escaped for HTML. Errors: config.
+Result<Template> load_template(const std::filesystem::path& path, bool escapes);
+
+}  // namespace drom::mustache
