@@ -32,6 +32,12 @@ def body(text):
     return {"setBody": {"simple": text}}
 
 
+def trying(path, *steps):
+    """A route at /path that answers an error as "KIND: all that it says"."""
+    caught = {"exception": "java.lang.Exception", "steps": [body("${exception.kind}: ${exception.stacktrace}")]}
+    return route("platform-http:/" + path, {"doTry": {"steps": list(steps), "doCatch": [caught]}})
+
+
 # Holds an exchange until the test calls open_gate().
 GATE = {"loop": {"doWhile": True, "simple": "${variable.global:open} == null", "steps": [{"delay": {"constant": 20}}]}}
 

@@ -1,0 +1,3 @@
+drom_connector(smtp
+  LIBRARY curl curl/curl.h
+  PACKAGES libcurl4-openssl-dev)
