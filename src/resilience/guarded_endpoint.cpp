@@ -1,6 +1,6 @@
 #include "resilience/guarded_endpoint.hpp"
 
-#include "resilience/guarded.hpp"
+#include "resilience/follow_up.hpp"
 #include "resilience/policies.hpp"
 #include "rt/outside.hpp"
 #include "spi/capabilities.hpp"
@@ -106,6 +106,7 @@ class GuardedEndpoint final : public ForwardingEndpoint {
       return Error(ErrorKind::config,
                    uri() + " gives no reply, so lastGood would hide a lost message",
                    "name a policy without lastGood");
+    if (auto* const more = interface_of<FollowsUp>(producer)) more->guard_with(policy, standard());
     const auto shared = std::make_shared<SharedProducer>(inner_, std::move(*made));
     Guarded::Target target{shared, id_,       uri(), dynamic_cast<BoundedCall*>(&producer),
                            remote, standard()};

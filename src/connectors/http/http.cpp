@@ -4,7 +4,7 @@
 
 #include "connectors/http/file_body.hpp"
 #include "connectors/http/outgoing.hpp"
-#include "connectors/http/producer_config.hpp"
+#include "connectors/http/paged_producer.hpp"
 #include "drom/spi/build_context.hpp"
 #include "model/header_nature.hpp"
 #include "model/typed_body.hpp"
@@ -451,6 +451,7 @@ class HttpEndpoint final : public Endpoint, public Modelled, public Examined, pu
       lane = file_lane(context_);
     std::unique_ptr<Producer> producer = std::make_unique<HttpProducer>(
         client.shared_from_this(), std::move(lane), options_, context_);
+    if (options_.paging) return paged_producer(std::move(producer), options_, context_);
     return producer;
   }
 
@@ -489,6 +490,7 @@ void register_http_connector(Registry& registry) {
                     http::kWrittenMethod,
                     {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE"}}));
   registry.allow_copies(PartKind::component, "http");
+  http::register_paging_bean(registry);
 }
 
 }  // namespace drom

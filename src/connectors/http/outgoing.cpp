@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "model/attachment.hpp"
 #include "model/header_nature.hpp"
 #include "model/typed_body.hpp"
 #include "net/http/wire/content_coding.hpp"
@@ -159,7 +160,8 @@ Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& e
                                Scope& scope) {
   Outgoing out;
   out.client = &options.client;
-  out.path = options.url.path;
+  const auto page = options.paging ? attached<PagePath>(exchange) : nullptr;
+  out.path = page ? page->path : options.url.path;
   out.traced = options.skip_request_headers && carries_trace(exchange);
   const Value& body = exchange.message.body;
   out.method = options.method.empty() ? written_method(exchange.message.headers) : options.method;

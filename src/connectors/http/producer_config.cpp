@@ -4,14 +4,18 @@
 #include <charconv>
 
 #include "base/base64.hpp"
+#include "codec/options.hpp"
 #include "credentials/oauth.hpp"
 #include "drom/model/headers.hpp"
+#include "drom/spi/data_format.hpp"
 #include "net/http/client/proxy_options.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "spi/load/failed_beans.hpp"
 
 namespace drom::http {
 namespace {
+
+constexpr int kPageRetries = 3;
 
 // "200-299,304".
 Result<std::vector<std::pair<int, int>>> read_statuses(std::string_view text) {
@@ -47,8 +51,12 @@ bool names_provider(const Config& config, BuildContext& context) {
 
 // Free parameters are the query of the request. Any value can be a secret, so `shown` omits all
 // values.
-void add_query(const Config& config, BuildContext& context, std::string& path, std::string& shown) {
+void add_query(const Config& config, BuildContext& context, ProducerOptions& out) {
+  std::string& path = out.url.path;
+  std::string& shown = out.uri;
   auto parameters = config.extra();
+  if (out.paging)
+    std::erase_if(parameters, [](const auto& one) { return one.first == kPagingOption; });
   if (config.has(credentials::kOption) && !names_provider(config, context)) {
     parameters.emplace_back(credentials::kOption, config.text(credentials::kOption));
     if (!config.is_data(credentials::kOption))
@@ -187,6 +195,25 @@ void read_answer(const Config& config, ProducerOptions& out) {
                        config.text("downloadDirectory").empty();
 }
 
+Result<void> read_for_pages(const Config& config, BuildContext& context, ProducerOptions& out) {
+  if (!out.throw_on_failure || out.in_only || out.bridge || out.ignore_response_body ||
+      out.skip_response_headers || !out.download_directory.empty())
+    return Error(ErrorKind::config, "paging must read each answer, and fail if one is missing",
+                 "leave out throwExceptionOnFailure, exchangePattern, bridgeEndpoint, "
+                 "ignoreResponseBody, skipResponseHeaders and downloadDirectory");
+  const FormatInfo* const lines = context.registry().format("jsonLines");
+  if (!lines) return Error(ErrorKind::config, "paging needs the format jsonLines", "register it");
+  Result<std::unique_ptr<DataFormat>> format =
+      codec::format_from_texts(*lines, {{"lazyLoad", "true"}}, config.where(), context);
+  if (!format) return format.error();
+  out.page_format = std::move(*format);
+  if (out.method.empty()) out.method = "GET";
+  out.stream_answers = false;
+  out.page_retry = std::exchange(out.retry, {});
+  if (!config.given("maxRetries")) out.page_retry.attempts_more = kPageRetries;
+  return {};
+}
+
 }  // namespace
 
 bool ProducerOptions::is_ok(int status) const {
@@ -212,7 +239,10 @@ Result<ProducerOptions> read_producer_options(const Config& config, BuildContext
   out.client.target = out.url.target;
   out.uri = (out.url.target.tls ? "https://" : "http://") + out.url.target.authority() +
             out.url.path.substr(0, out.url.path.find('?'));
-  add_query(config, context, out.url.path, out.uri);
+  const Result<const Paging*> paging = find_paging(config, context);
+  if (!paging) return paging.error();
+  out.paging = *paging;
+  add_query(config, context, out);
   Result<std::vector<std::pair<int, int>>> statuses =
       read_statuses(config.text("okStatusCodeRange"));
   if (!statuses) return std::move(statuses.error());
@@ -235,6 +265,8 @@ Result<ProducerOptions> read_producer_options(const Config& config, BuildContext
   if (!out.upload_directory.empty() && (out.multipart || !out.file_name))
     return Error(ErrorKind::config, "uploadDirectory needs fileName, and no multipartUpload");
   read_answer(config, out);
+  const Result<void> paged = out.paging ? read_for_pages(config, context, out) : Result<void>();
+  if (!paged) return paged.error();
   return out;
 }
 

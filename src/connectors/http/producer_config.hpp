@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/http/paging.hpp"
 #include "credentials/login.hpp"
 #include "drom/config/config.hpp"
 #include "net/http/client/client.hpp"
@@ -56,6 +57,10 @@ struct ProducerOptions {
   bool copy_headers = true;
   bool ignore_response_body = false;
   bool stream_answers = false;
+
+  const Paging* paging = nullptr;           // null: none; the registry owns it
+  RetryRules page_retry;                    // in place of `retry`
+  std::shared_ptr<DataFormat> page_format;  // reads the stream of the pages
 
   bool is_ok(int status) const;
 };

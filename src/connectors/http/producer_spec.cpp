@@ -292,7 +292,8 @@ ConfigSpec producer_spec() {
   spec.doc =
       "Sends each exchange as an HTTP request; the answer becomes its message, with the headers of "
       "the answer and CamelHttpResponseCode. Options that are not listed here are sent as "
-      "query parameters. Unlike Camel, no header of the message chooses the target or the "
+      "query parameters, except `paging` if it names a bean of the type drom.paging: the body is "
+      "then the list of the items of all pages. Unlike Camel, no header of the message chooses the target or the "
       "path: use toD for targets that vary. CamelHttpMethod chooses the method only if a step "
       "has set it to a constant. If a step has computed it, or has set CamelHttpUri, "
       "CamelHttpPath or CamelHttpQuery, to ask for a different request, nothing is sent "

@@ -1,10 +1,10 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats.
-#include "eip/lazy_rows.hpp"
 #include "eip/steps/marshal/through_variables.hpp"
 #include "eip/steps/marshal/written_rows.hpp"
 #include "model/attachment.hpp"
 #include "model/element_tree.hpp"
 #include "spi/fetching_format.hpp"
+#include "spi/lazy_rows.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 

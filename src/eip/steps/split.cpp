@@ -10,7 +10,6 @@
 #include "base/utf8.hpp"
 #include "eip/fan_out.hpp"
 #include "eip/grouped_messages.hpp"
-#include "eip/lazy_rows.hpp"
 #include "eip/send/written_targets.hpp"
 #include "eip/steps/split/restore.hpp"
 #include "eip/steps/split/split_pieces.hpp"
@@ -23,6 +22,7 @@
 #include "model/polled_row.hpp"
 #include "spi/attachments/postponed.hpp"
 #include "spi/call_id.hpp"
+#include "spi/lazy_rows.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 

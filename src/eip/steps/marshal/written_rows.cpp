@@ -1,6 +1,6 @@
 #include "eip/steps/marshal/written_rows.hpp"
 
-#include "eip/lazy_rows.hpp"
+#include "spi/lazy_rows.hpp"
 
 namespace drom {
 namespace {
