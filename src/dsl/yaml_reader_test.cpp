@@ -293,7 +293,8 @@ TEST_F(YamlReader, ReportsUnknownNames) {
             "E0303@4:9 the step 'pausable' is known in Camel, not supported yet | leave it out: "
             "sources go on from where they were");
   EXPECT_EQ(step_problems("      - setBody: {groovy: x}\n"),
-            "E0303@4:19 the language 'groovy' is known in Camel, not supported yet | use `lua`");
+            "E0303@4:19 the language 'groovy' is known in Camel, not supported yet | "
+            "use `lua`, or keep the script running behind `exec` with `workers`");
   EXPECT_EQ(step_problems("      - setBody: {expression: {simpel: x}}\n"),
             "E0307@4:32 unknown expression language 'simpel' | did you mean 'simple'?");
   EXPECT_EQ(step_problems("      - marshal: {asn1: {}}\n"),

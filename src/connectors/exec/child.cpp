@@ -3,14 +3,11 @@
 #include <fcntl.h>
 #include <spawn.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
 
-#include "machines/backoff.hpp"
 #include "rt/fd_watcher.hpp"
-#include "rt/files/posix.hpp"
 #include "rt/real_clock.hpp"
 
 namespace drom::exec {
@@ -19,32 +16,6 @@ namespace {
 using file::Fd;
 using file::io_error;
 
-// Only standard output wakes the caller. The exit is polled for, because SIGCHLD belongs to the
-// application and containers often forbid pidfd_open.
-constexpr Backoff kExitPoll{milliseconds(1), 2, milliseconds(20)};
-
-// This process keeps the writing end open too, so the reading end is ready only with data.
-struct Pipe {
-  bool open() {
-    int ends[2];
-    if (::pipe2(ends, O_CLOEXEC) != 0) return false;
-    reading = Fd(ends[0]);
-    writing = Fd(ends[1]);
-    return ::fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0;
-  }
-  // False if `text` has grown beyond `max`.
-  bool drain(std::string& text, size_t max) const {
-    char block[16 * 1024];
-    while (text.size() <= max) {
-      const ssize_t got = ::read(reading.get(), block, sizeof block);
-      if (got <= 0) return true;
-      text.append(block, static_cast<size_t>(got));
-    }
-    return false;
-  }
-  Fd reading, writing;
-};
-
 std::vector<char*> pointers(const std::vector<std::string>& texts) {
   std::vector<char*> out;
   for (const std::string& text : texts) out.push_back(const_cast<char*>(text.c_str()));
@@ -52,86 +23,98 @@ std::vector<char*> pointers(const std::vector<std::string>& texts) {
   return out;
 }
 
-class Child {
- public:
-  Child() = default;
-  Child(const Child&) = delete;
-  Child& operator=(const Child&) = delete;
-  // The child is reaped only here, so its id cannot have passed to another process.
-  ~Child() {
-    if (pid_ <= 0) return;
-    ::kill(-pid_, SIGKILL);
-    while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
-    }
-  }
-
-  Result<void> start(const Command& command, std::string_view input) {
-    const std::string& program = command.arguments.front();
-    // A file in memory cannot fill up or break, whether the program reads it or not.
-    const Fd in(::memfd_create("input", MFD_CLOEXEC));
-    if (!in || !out.open() || !err.open()) return io_error(errno, "start", program);
-    if (Result<void> written = file::write_all(in.get(), input, program); !written) return written;
-    ::lseek(in.get(), 0, SEEK_SET);
-    const int code = spawn(command, in);
-    if (code == 0) return {};
-    Error error = io_error(code, "start", program);
-    error.kind = code == EAGAIN || code == ENOMEM ? ErrorKind::transient : ErrorKind::denied;
-    error.hint = "the program must be executable, a script needs #!, and workingDir must exist";
-    return error;
-  }
-
-  // si_pid is 0 while the program runs.
-  Result<siginfo_t> status() {
-    siginfo_t info{};
-    if (::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED | WNOHANG | WNOWAIT) == 0)
-      return info;
-    pid_ = 0;
-    return Error(ErrorKind::denied, "the exit value of a program was lost",
-                 "this process must not ignore SIGCHLD or reap children that it did not start");
-  }
-
-  Pipe out, err;
-
- private:
-  // Returns an errno value.
-  int spawn(const Command& command, const Fd& in) {
-    posix_spawn_file_actions_t files;
-    ::posix_spawn_file_actions_init(&files);
-    int code = 0;
-    int target = STDIN_FILENO;
-    for (const int fd : {in.get(), out.writing.get(), err.writing.get()})
-      if (code == 0) code = ::posix_spawn_file_actions_adddup2(&files, fd, target++);
-    if (code == 0) code = ::posix_spawn_file_actions_addclosefrom_np(&files, target);
-    if (code == 0 && !command.folder.empty())
-      code = ::posix_spawn_file_actions_addchdir_np(&files, command.folder.c_str());
-    posix_spawnattr_t settings;
-    ::posix_spawnattr_init(&settings);
-    sigset_t signals;
-    sigemptyset(&signals);
-    ::posix_spawnattr_setsigmask(&settings, &signals);
-    sigfillset(&signals);
-    ::posix_spawnattr_setsigdefault(&settings, &signals);
-    ::posix_spawnattr_setflags(&settings,
-                               POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    const std::vector<char*> arguments = pointers(command.arguments);
-    if (code == 0)
-      code = ::posix_spawn(&pid_, arguments[0], &files, &settings, arguments.data(),
-                           pointers(command.environment).data());
-    if (code != 0) pid_ = 0;
-    ::posix_spawnattr_destroy(&settings);
-    ::posix_spawn_file_actions_destroy(&files);
-    return code;
-  }
-
-  pid_t pid_ = 0;
-};
+// A file in memory cannot fill up or break, whether the program reads it or not.
+Result<void> start_with(std::string_view input, const Command& command, Child& child) {
+  const std::string& program = command.arguments.front();
+  const Fd in(::memfd_create("input", MFD_CLOEXEC));
+  if (!in) return io_error(errno, "start", program);
+  if (Result<void> written = file::write_all(in.get(), input, program); !written) return written;
+  ::lseek(in.get(), 0, SEEK_SET);
+  return child.start(command, in);
+}
 
 }  // namespace
+
+bool Pipe::open(Fd Pipe::* ours) {
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) return false;
+  reading = Fd(ends[0]);
+  writing = Fd(ends[1]);
+  return ::fcntl((this->*ours).get(), F_SETFL, O_NONBLOCK) == 0;
+}
+
+bool Pipe::drain(std::string& text, size_t max) const {
+  char block[16 * 1024];
+  while (text.size() <= max) {
+    const ssize_t got = ::read(reading.get(), block, sizeof block);
+    if (got > 0) text.append(block, static_cast<size_t>(got));
+    if (got < ssize_t{sizeof block}) break;
+  }
+  return text.size() <= max;
+}
+
+// The child is reaped only here, so its id cannot have passed to another process.
+Child::~Child() {
+  if (pid_ <= 0) return;
+  ::kill(-pid_, SIGKILL);
+  while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
+  }
+}
+
+Result<void> Child::start(const Command& command, const Fd& in) {
+  const std::string& program = command.arguments.front();
+  if (!out.open(&Pipe::reading) || !err.open(&Pipe::reading))
+    return io_error(errno, "start", program);
+  const int code = spawn(command, in);
+  if (code == 0) return {};
+  Error error = io_error(code, "start", program);
+  error.kind = code == EAGAIN || code == ENOMEM ? ErrorKind::transient : ErrorKind::denied;
+  error.hint = "the program must be executable, a script needs #!, and workingDir must exist";
+  return error;
+}
+
+Result<siginfo_t> Child::status() {
+  siginfo_t info{};
+  if (::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED | WNOHANG | WNOWAIT) == 0)
+    return info;
+  pid_ = 0;
+  return Error(ErrorKind::denied, "the exit value of a program was lost",
+               "this process must not ignore SIGCHLD or reap children that it did not start");
+}
+
+int Child::spawn(const Command& command, const Fd& in) {
+  posix_spawn_file_actions_t files;
+  ::posix_spawn_file_actions_init(&files);
+  int code = 0;
+  int target = STDIN_FILENO;
+  for (const int fd : {in.get(), out.writing.get(), err.writing.get()})
+    if (code == 0) code = ::posix_spawn_file_actions_adddup2(&files, fd, target++);
+  if (code == 0) code = ::posix_spawn_file_actions_addclosefrom_np(&files, target);
+  if (code == 0 && !command.folder.empty())
+    code = ::posix_spawn_file_actions_addchdir_np(&files, command.folder.c_str());
+  posix_spawnattr_t settings;
+  ::posix_spawnattr_init(&settings);
+  sigset_t signals;
+  sigemptyset(&signals);
+  ::posix_spawnattr_setsigmask(&settings, &signals);
+  sigfillset(&signals);
+  ::posix_spawnattr_setsigdefault(&settings, &signals);
+  ::posix_spawnattr_setflags(&settings,
+                             POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+  const std::vector<char*> arguments = pointers(command.arguments);
+  if (code == 0)
+    code = ::posix_spawn(&pid_, arguments[0], &files, &settings, arguments.data(),
+                         pointers(command.environment).data());
+  if (code != 0) pid_ = 0;
+  ::posix_spawnattr_destroy(&settings);
+  ::posix_spawn_file_actions_destroy(&files);
+  return code;
+}
 
 async<Result<Ended>> run_child(const Command& command, std::string_view input, Shard shard) {
   const std::string& program = command.arguments.front();
   Child child;
-  Result<void> started = child.start(command, input);
+  Result<void> started = start_with(input, command, child);
   if (!started) co_return std::move(started.error());
   FdWatcher watcher(shard.io);
   watcher.assign(child.out.reading.get());

@@ -5,6 +5,7 @@
 
 #include "config/option_value.hpp"
 #include "connectors/exec/child.hpp"
+#include "connectors/exec/workers.hpp"
 #include "rt/gate.hpp"
 #include "spi/endpoint_support.hpp"
 
@@ -171,6 +172,13 @@ ConfigSpec exec_spec() {
        .doc = "How many run at once; further messages wait up to the timeout.",
        .fallback = "16",
        .minimum = 1},
+      {.name = "workers",
+       .type = integer,
+       .doc = "Keeps up to this many processes running. Each reads a line of JSON for a message "
+              "and answers with one. 0: a process for each message.",
+       .fallback = "0",
+       .minimum = 0,
+       .maximum = 1000},
       inert_option("commandLogLevel", text, "arguments can be secret and are never logged"),
   };
   spec.foreign = {{"outFile", "read it in the next step: file:FOLDER?operation=read&fileName=NAME"},
@@ -211,7 +219,13 @@ Result<std::unique_ptr<Endpoint>> make_exec(const Config& config, BuildContext& 
   options.command.output_bytes_max = static_cast<size_t>(config.integer("maxOutputSize"));
   options.stderr_if_empty = config.flag("useStderrOnEmptyStdout");
   options.concurrent_max = static_cast<size_t>(config.integer("maxConcurrent"));
-  const auto producer = [options, &context] {
+  const auto workers = static_cast<size_t>(config.integer("workers"));
+  for (const char* const name : {"exitValues", "useStderrOnEmptyStdout", "maxConcurrent"})
+    if (workers > 0 && config.given(name))
+      return Error(ErrorKind::config, std::string(name) + " does not apply to workers",
+                   "leave it out");
+  const auto producer = [options, workers, &context]() -> std::unique_ptr<Producer> {
+    if (workers > 0) return exec::make_workers(options.command, workers, context.shard());
     return std::make_unique<ExecProducer>(options, context.shard());
   };
   return endpoint_of({.uri = "exec:" + config.text("executable"), .producer = producer});

@@ -52,6 +52,9 @@ constexpr std::string_view kComponents = R"(
   once Once
   rest REST
   xslt XSLT
+  mustache Mustache
+  smtp SMTP
+  smtps SMTPS
 = [platform-http]
   jetty Jetty
   servlet Servlet
@@ -173,12 +176,11 @@ constexpr std::string_view kComponents = R"(
 > use the step [validate] | use [choice] with `throwException`
   bean-validator Bean Validator
   schematron Schematron
-> use [setBody] with `simple`, or with `json` for documents
+> use [mustache] for texts, or [setBody] with `json` for documents | use [setBody] with `simple`, or with `json` for documents
   chunk Chunk
   freemarker Freemarker
   jte JTE
   mapstruct MapStruct
-  mustache Mustache
   mvel MVEL
   string-template String Template
   thymeleaf Thymeleaf
@@ -205,8 +207,6 @@ constexpr std::string_view kComponents = R"(
   imaps IMAPS (Secure)
   pop3 POP3
   pop3s POP3S
-  smtp SMTP
-  smtps SMTPS
 > use [http] with presigned URLs
   azure-storage-blob Azure Storage Blob Service
   google-storage Google Storage
@@ -587,16 +587,17 @@ constexpr std::string_view kLanguages = R"(
   datasonnet DataSonnet
 > use the step [bean]
   method Bean Method
-> use [lua] | register a C++ function and call it by `process: {ref: name}`
+> use [lua], or keep the script running behind [exec] with `workers` | keep the script running behind [exec] with `workers` | register a C++ function and call it by `process: {ref: name}`
   groovy Groovy
+  js JavaScript
+  python Python
+> use [lua] | register a C++ function and call it by `process: {ref: name}`
   hl7terser HL7 Terser
   jactl Jactl
   java Java
   joor jOOR
-  js JavaScript
   mvel MVEL
   ognl OGNL
-  python Python
   spel SpEL
   wasm Wasm
 > use [xpath] | register a C++ function and call it by `process: {ref: name}`

@@ -92,7 +92,8 @@ TEST_F(Catalog, TellsWhatCamelHasFromWhatNobodyHas) {
   EXPECT_EQ(text(unknown(registry, Kind::component, "disruptor")),
             "E0303 the component 'disruptor' is known in Camel, not supported yet | write `seda`");
   EXPECT_EQ(text(unknown(registry, Kind::language, "groovy")),
-            "E0303 the language 'groovy' is known in Camel, not supported yet | use `lua`");
+            "E0303 the language 'groovy' is known in Camel, not supported yet | "
+            "use `lua`, or keep the script running behind `exec` with `workers`");
   EXPECT_EQ(text(unknown(registry, Kind::component, "carrier-pigeon")),
             "E0401 unknown component 'carrier-pigeon' | ");
 }

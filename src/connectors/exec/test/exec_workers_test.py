@@ -1,0 +1,119 @@
+"""Workers of `exec:`: those of the guide, and one that misbehaves as its message asks. Argument: the program `drom`."""
+
+import json
+import os
+import re
+import shutil
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from amqp_peer.case import PeerCase, body, main, route, trying
+from seams import BEANS, saga, split, transacted
+
+GUIDE = (Path(__file__).parents[1] / "README.md").read_text()
+NODE = shutil.which("node")
+ALLOWED = "-Ddrom.exec.allow=" + ",".join(filter(None, [sys.executable, NODE]))
+OBEDIENT = """
+import json, os, sys, time
+for line in sys.stdin:
+    m = json.loads(line)
+    code, m["body"] = m["headers"].get("code", "pass"), m.get("body")
+    exec(code)
+    print(json.dumps(m), flush=True)
+    if m["headers"].get("last"):
+        sys.exit()
+open("ended", "w").close()
+"""
+
+
+class Workers(PeerCase):
+    def worker(self, text=OBEDIENT, name="w.py", program=sys.executable, options="workers=1"):
+        (self.folder / name).write_text(text)
+        return f"exec:{program}?args={name}&workingDir={self.folder}&{options}"
+
+    def start(self, *items):
+        return super().start(*items, arguments=[ALLOWED])
+
+    def run_code(self, code, content="x", **headers):
+        return self.post("/a", content, code=code, **headers)[1]
+
+    def pid(self):
+        return int(self.run_code("m['body'] = str(os.getpid())"))
+
+    def check_guide(self, name, program, traceback):
+        text = re.search(rf"(?:#|//) {name}\n(.*?)```", GUIDE, re.DOTALL)[1]
+        self.assertLessEqual(len(text.splitlines()), 10)
+        self.start(trying("a", {"unmarshal": {"json": {}}}, {"to": self.worker(text, name, program)}))
+        order = {"count": 2, "cents": 150, "note": "ü\n\u2028🐪" * 20_000}
+        for _ in range(2):
+            self.assertEqual(json.loads(self.post("/a", json.dumps(order))[1]), {**order, "total": 300})
+            self.assertRegex(self.post("/a", '{"count": 0, "cents": 1}')[1], "^data: .*the count is too low")
+            self.assertRegex(self.post("/a", "null")[1], f"(?s)^transient: .*exit value 1.*{traceback}")
+        self.assertIn(traceback, self.drom.log())
+
+    def test_the_python_worker_of_the_guide(self):
+        self.check_guide("price.py", sys.executable, "Traceback")
+
+    def test_the_node_worker_of_the_guide(self):
+        if not NODE:
+            (self.fail if os.environ.get("DROM_CI") else self.skipTest)("needs node")
+        self.check_guide("price.js", NODE, "TypeError")
+
+    def test_what_a_worker_gets_and_can_change(self):
+        self.start(trying("a", {"to": self.worker()}),
+                   trying("h", {"to": self.worker()}, body("${header.a}|${header.b}|${header.CamelFileName}|${body}")))
+        names = json.loads(self.run_code("m['body'] = list(m['headers'])", Authorization="Bearer t", Cookie="c", a="1"))
+        self.assertEqual({"a", "Authorization", "Cookie"} & set(names), {"a"})
+        change = "m['headers'] = {'a': None, 'b': 2, 'CamelFileName': 'f'}; del m['body']"
+        self.assertEqual(self.post("/h", "x", code=change, a="1")[1], "|2||x")
+        binary = bytes(range(256))
+        self.assertEqual(self.drom.request("POST", "/a", binary, {"code": "del m['body']", "Content-Type": "image/png"})[2], binary)
+        for error, expected in [("'plain'", "^data: .*plain"), ("{'kind': 'transient', 'message': 'busy'}", "^transient: .*busy"),
+                                ("{'kind': 'bug'}", "^data: .*'bug' is unknown")]:
+            before = self.pid()
+            self.assertRegex(self.run_code("m['error'] = " + error), expected)
+            self.assertEqual(self.pid(), before)
+        self.assertEqual(self.run_code("sys.stderr.write('e' * 300_000)"), "x")
+
+    def test_a_bad_worker_is_replaced(self):
+        self.start(trying("a", {"to": self.worker(options="workers=1&timeout=3s&maxOutputSize=1MB")}))
+        for code, expected in [("time.sleep(1000)", "^timeout: "), ("os.kill(os.getpid(), 9)", "^transient: .*signal 9"),
+                               ("print('debug')", "^rejected: .*no answer"), ("print({}, flush=True)", "^rejected: .*no answer"),
+                               ("m['id'] += 1", "^rejected: .*lacks the id"), ("m['body'] = 'x' * 2_000_000", "^rejected: .*wrote more"),
+                               ("print('{', end='', flush=True); sys.exit()", "^transient: .*exit value 0")]:
+            before = self.pid()
+            self.assertRegex(self.run_code(code), expected)
+            self.assertFalse(Path(f"/proc/{before}").exists(), code)
+        self.assertEqual([self.run_code("pass", str(n), last="yes") for n in range(3)], ["0", "1", "2"])
+
+    def test_a_death_costs_no_other_message(self):
+        self.start(trying("a", {"to": self.worker(options="workers=3")}))
+        with ThreadPoolExecutor(8) as pool:
+            answers = list(pool.map(lambda n: self.run_code("pass" if n % 20 else "1 / 0", str(n)), range(100)))
+        self.assertEqual([one if one.isdigit() else "ZeroDivisionError" in one for one in answers],
+                         [str(n) if n % 20 else True for n in range(100)])
+
+    def test_workers_end_with_the_engine(self):
+        for end in ("terminate", "kill"):
+            self.start(trying("a", {"to": self.worker()}))
+            self.pid()
+            getattr(self.drom, end)()
+            self.drom.until((self.folder / "ended").exists, "the end of the worker")
+            (self.folder / "ended").unlink()
+
+    def test_inside_other_steps(self):
+        uri = self.worker()
+        call = {"to": uri}
+        dead = {"errorHandler": {"deadLetterChannel": {"deadLetterUri": "direct:dead"}}, **route("platform-http:/dead", call)}
+        table = {"transacted": transacted(call), "split": split(call, aggregationStrategy="UseLatest"), "saga": saga("s", {"action": uri})}
+        self.start(BEANS, {"route": dead}, route("direct:dead", {"log": "dead ${body}: ${header.deadLetterReason}"}),
+                   *(trying(name, step, body("<${body}>")) for name, step in table.items()))
+        for name in table:
+            self.assertEqual(self.post("/" + name, "a", code="m['body'] += '!'")[1], "<a!>", name)
+        self.post("/dead", "a", code="1 / 0")
+        self.assertRegex(self.drom.log(), "dead a: .*ZeroDivisionError")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,15 @@
+// The JSON lines between the engine and a worker. Pure functions; any thread.
+#pragma once
+
+#include "drom/model/exchange.hpp"
+
+namespace drom::exec {
+
+// With its line feed. It has no credentials.
+std::string request_line(const Message& message, int64_t id);
+// Errors: rejected, if `line` is no answer to request `id`.
+Result<Object> read_answer(std::string_view line, int64_t id);
+// Changes the message, or returns the error that the worker reports.
+Result<void> apply_answer(const Object& answer, Message& message);
+
+}  // namespace drom::exec

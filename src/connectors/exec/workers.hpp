@@ -1,0 +1,11 @@
+// The producer of `exec:` with workers. A worker has one message at a time, so its failure costs
+// no other. Workers start when they are needed. Event loop thread only.
+#pragma once
+
+#include "connectors/exec/child.hpp"
+
+namespace drom::exec {
+
+std::unique_ptr<Producer> make_workers(Command command, size_t count_max, Shard shard);
+
+}  // namespace drom::exec
