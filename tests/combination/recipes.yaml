@@ -702,5 +702,8 @@ exempt_components:
   once: loaded as timer
   rest: loaded as platform-http or http
   xslt: only rewrites the body
+  mustache: only rewrites the body
+  smtp: modelled by the target broker
+  smtps: as smtp
   validator: the step validate with a schema file
   json-validator: the step validate with a schema file
