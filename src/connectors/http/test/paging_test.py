@@ -18,6 +18,7 @@ from service import PATIENCE_S
 ITEMS = [1, {"a": "ü\n\u2028"}, "c,d", None, [5]]
 DATA = {"items": "${body.data}"}
 CURSOR = {"by": "cursor", "next": "${body.next}", **DATA}
+SIZE = body("${exchangeProperty.CamelSplitSize}")
 JSON = {"marshal": {"json": {}}}
 
 
@@ -116,7 +117,7 @@ class Paging(PeerCase):
         limit = {"rateLimit": 2, "ratePeriod": "1h"}
         policies = [{"name": name, "type": "drom.resilience", "properties": one} for name, one in (("p", policy), ("rate", limit))]
         options = {"plain": "retryDelay=1ms&maxRetries=2", "policy": "resilience=p&httpMethod=POST", "rate": "resilience=rate"}
-        routes = [trying(name, {"to": f"{api.url}?paging=c&{one}"}, streaming({"log": name + " item"}), body("${exchangeProperty.CamelSplitSize}"))
+        routes = [trying(name, {"to": f"{api.url}?paging=c&{one}"}, streaming({"log": name + " item"}), SIZE)
                   for name, one in options.items()]
         self.start(beans(c=CURSOR), {"beans": policies}, route("direct:nothing", body("{}")), *routes)
         for name in ("plain", "policy"):
@@ -137,7 +138,8 @@ class Paging(PeerCase):
             "elsewhere": (by_url, lambda _: {"data": [1], "next": other.url}, "rejected: page 2 .*leads elsewhere"),
             "replaced": ({**by_url, "replaceHost": True}, lambda query: {"data": [len(query)], "next": not query and other.url + "?a=1"},
                          r"\[0,1\]"),
-            "circle": (CURSOR, lambda query: {"data": [query], "next": "b" if query.get("cursor") == "a" else "a"}, "rejected: page 4 .*loop"),
+            "circle": (CURSOR, lambda query: {"data": [query], "next": "b" if query.get("cursor") == "a" else "a"},
+                       "rejected: page 4 .*loop"),
             "growing": (by_url, lambda query: {"data": [1], "next": f"?a={query.get('a', '')}?a=1"}, "rejected: page 2 .*loop"),
             "ignored": ({"by": "page"}, lambda _: [1], "rejected: page 2 .*loop"),
             "endless": ({"by": "page", "maxPages": 3}, lambda query: [query["page"]], "rejected: .*more than 3 pages"),
@@ -162,7 +164,8 @@ class Paging(PeerCase):
         self.drom.kill()
         self.start(beans(c={}), trying("a", {"to": api.url + "?%70aging=d&httpMethod=GET"}))
         self.ask("a")
-        self.assertEqual([dict(parse_qsl(urlsplit(path).query)) for path, _, _ in api.seen], [{"paging": "false", "a": "1"}, {"paging": "d"}])
+        self.assertEqual([dict(parse_qsl(urlsplit(path).query)) for path, _, _ in api.seen],
+                         [{"paging": "false", "a": "1"}, {"paging": "d"}])
         self.refused("names no bean", beans(c={}), trying("a", {"to": api.url + "?paging=d"}))
         self.refused("must read each answer", beans(c={}), trying("a", {"to": api.url + "?paging=c&throwExceptionOnFailure=false"}))
         self.refused("which need it", beans(c={"by": "cursor"}))
@@ -170,16 +173,16 @@ class Paging(PeerCase):
     def test_inside_other_steps(self):
         api = self.api(by_cursor)
         call, count = {"to": api.url + "?paging=c"}, body("${body.size()}")
-        fail_once = when("${variable.global:failed} == null", {"setVariable": {"name": "global:failed", "constant": "x"}}, throw("transient"))
-        size = body("${exchangeProperty.CamelSplitSize}")
+        mark = {"setVariable": {"name": "global:failed", "constant": "x"}}
+        fail_once = when("${variable.global:failed} == null", mark, throw("transient"))
         again = {"transacted": {"redeliveryPolicy": {"maximumRedeliveries": 1, "redeliveryDelay": 1},
-                                "steps": [call, streaming(fail_once), size]}}
-        table = {"transacted": [transacted(call, streaming({"to": "sql:SELECT 1"}), size)], "again": [again],
+                                "steps": [call, streaming(fail_once), SIZE]}}
+        table = {"transacted": [transacted(call, streaming({"to": "sql:SELECT 1"}), SIZE)], "again": [again],
                  "split": [{"split": {"constant": "a", "aggregationStrategy": "UseLatest", "steps": [call, count]}}],
                  "saga": [saga("s", {"action": call["to"]}, {"steps": [count]})],
                  "variable": [{"to": {"uri": call["to"], "variableReceive": "all"}}, body("${variable.all.size()}")],
-                 "twice": [call, streaming(), streaming(), size],
-                 "computed": [{"toD": {"uri": api.url + "?paging=c&a=${body}", "cacheSize": -1}}, streaming(), size]}
+                 "twice": [call, streaming(), streaming(), SIZE],
+                 "computed": [{"toD": {"uri": api.url + "?paging=c&a=${body}", "cacheSize": -1}}, streaming(), SIZE]}
         dead = {"route": {"errorHandler": {"deadLetterChannel": {"deadLetterUri": "direct:dead"}},
                           **route("platform-http:/dead", call, streaming(when("${body} == 'c,d'", throw())))}}
         self.start(BEANS, beans(c=CURSOR), dead, route("direct:dead", {"log": "dead ${body}"}),
@@ -219,8 +222,7 @@ class Paging(PeerCase):
 
     def test_memory_stays_flat(self):
         api = self.api(lambda query: {"data": [query["cursor"] + "x" * 10_000] * 50, "next": int(query["cursor"]) - 1 or None})
-        self.start(beans(c=CURSOR), trying("a", {"toD": api.url + "?paging=c&cursor=${body}"}, streaming(),
-                                           body("${exchangeProperty.CamelSplitSize}")))
+        self.start(beans(c=CURSOR), trying("a", {"toD": api.url + "?paging=c&cursor=${body}"}, streaming(), SIZE))
         peaks = []
         for pages in (10, 120):
             self.assertEqual(self.post("/a", str(pages))[1], str(50 * pages))

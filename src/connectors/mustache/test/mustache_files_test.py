@@ -7,7 +7,8 @@ from doctor import sending
 class Templates(PeerCase):
     def test_mistakes_are_found_at_load_time(self):
         self.refused("no template file", sending("mustache:a.txt"))
-        for expected, text in [("line 2: Unclosed section", b"a\n{{#b}}"), ("line 3: Unclosed tag", b"\r\n\r\n{{b"), ("Unclosed section", b"{{#a}}{{^b}}{{/c}}{{/a}}"),
+        for expected, text in [("line 2: Unclosed section", b"a\n{{#b}}"), ("line 3: Unclosed tag", b"\r\n\r\n{{b"),
+                               ("Unclosed section", b"{{#a}}{{^b}}{{/c}}{{/a}}"),
                                ("not UTF-8", b"\xfc"),
                                ("includes itself", b"{{#b}}{{>./a}}{{/b}}"), ("c.txt: it is missing", b"{{>c}}")]:
             (self.folder / "a.txt").write_bytes(text)

@@ -73,7 +73,8 @@ class Content(MailCase):
                                bcc="hidden@example.com", replyTo="Ωμέγα <re@example.com>")))
         for subject, name, text in [
             ("Заказ 注文 🐪 " * 20 + "!", "Александр Иванович Петров-Водкин 山田", "grüß\n.\n..\nend \n" + "長" * 2000 + "\n"),
-            ("=?utf-8?B?eA==?= stays", 'O"Neil\\ <x@example.com>, y', ".\n--=_mixed\n=41\t" + "".join("a" * n + "ä.\n" for n in range(60, 80))),
+            ("=?utf-8?B?eA==?= stays", 'O"Neil\\ <x@example.com>, y',
+             ".\n--=_mixed\n=41\t" + "".join("a" * n + "ä.\n" for n in range(60, 80))),
             ("x" * 1200, "=?utf-8?Q?a?=", ""),
         ]:
             self.assertEqual(self.ask("a", json.dumps({"subject": subject, "name": name, "text": text})), "sent")
@@ -166,7 +167,8 @@ class Delivery(MailCase):
     def test_refusals(self):
         to = "${header.a}, ${header.b}"
         self.start(mailing("all", mail(to=to, subject="${body}")), mailing("large", body("${body}" * 3), mail()), mailing("last", mail()),
-                   route("platform-http:/some", mail(to=to, **{"mail.smtp.sendpartial": True}), body("${header.CamelMailRefusedRecipients}")),
+                   route("platform-http:/some", mail(to=to, **{"mail.smtp.sendpartial": True}),
+                         body("${header.CamelMailRefusedRecipients}")),
                    mailing("away", mail(f"smtp://127.0.0.1:{free_port()}")))
         ann, unknown, busy = "ann@example.com", "unknown@example.com", "busy@example.com"
         for subject, a, b, expected in [
