@@ -24,6 +24,7 @@ struct Dialog {
     if (line.starts_with("RCPT TO:")) stage = Stage::recipient;
     if (line.starts_with("DATA\r")) stage = Stage::data;
     if (line.starts_with("QUIT\r")) quit = true;
+    if (!quit) reply.clear();
   }
   void on_reply(std::string_view line) {
     if (quit || line.size() < 4) return;
@@ -48,7 +49,7 @@ struct Dialog {
   const Server& server;
   const Submission& mail;
   Stage stage = Stage::login;
-  std::string reply = {};  // the last one
+  std::string reply = {};  // to the last command
   bool continued = false, quit = false;
   size_t answered = 0;  // recipients
   std::vector<Refusal> refused = {};

@@ -127,7 +127,7 @@ template <bool kTls>
 ConfigSpec smtp_spec() {
   using enum OptionType;
   const auto wait = [](const char* name, const char* doc, const char* fallback) {
-    return number_option(name, doc, fallback, 1, INT32_MAX, duration);
+    return number_option(name, doc, fallback, 1, 86'400'000, duration);
   };
   ConfigSpec spec;
   spec.name = kTls ? "smtps" : "smtp";
