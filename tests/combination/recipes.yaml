@@ -702,6 +702,7 @@ exempt_components:
   once: loaded as timer
   rest: loaded as platform-http or http
   xslt: only rewrites the body
+  debezium-postgres: delivered by the log relay of the outbox
   mustache: only rewrites the body
   smtp: modelled by the target broker
   smtps: as smtp

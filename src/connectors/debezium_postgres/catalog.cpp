@@ -16,7 +16,8 @@ using sql::integer;
 
 constexpr const char* kPublication = R"(SELECT pg_current_snapshot()::text, p.oid, p.pubviaroot,
   concat(CASE WHEN p.pubinsert THEN 'c' END, CASE WHEN p.pubupdate THEN 'u' END,
-    CASE WHEN p.pubdelete THEN 'd' END, CASE WHEN p.pubtruncate THEN 't' END), quote_ident(current_user)
+    CASE WHEN p.pubdelete THEN 'd' END, CASE WHEN p.pubtruncate THEN 't' END), quote_ident(current_user),
+  current_setting('server_version_num')::integer >= 180000, to_jsonb(p) ->> 'pubgencols' = 's'
 FROM (SELECT) AS one LEFT JOIN pg_publication AS p ON p.pubname = $1::text)";
 
 // PostgreSQL 14 has no filters or column lists, so they are taken from JSON.
@@ -43,7 +44,11 @@ constexpr const char* kDetails =
       WHERE i.indrelid = l.oid AND i.indisvalid AND i.indimmediate
       AND (l.relreplident = 'd' AND i.indisprimary OR l.relreplident = 'i' AND i.indisreplident))),
   has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT'),
-  (SELECT r.oid FROM pg_publication_rel AS r WHERE r.prrelid = c.oid AND r.prpubid = $2::bigint)
+  (SELECT r.oid FROM pg_publication_rel AS r WHERE r.prrelid = c.oid AND r.prpubid = $2::bigint),
+  (SELECT max(a.attgenerated::text) FROM pg_attribute AS a JOIN pg_class AS l ON l.oid = a.attrelid
+    WHERE l.oid IN (SELECT c.oid UNION SELECT relid FROM pg_partition_tree(c.oid)) AND NOT a.attisdropped
+    AND (l.relreplident = 'f' AND current_setting('server_version_num')::integer >= 180000 OR EXISTS (SELECT FROM pg_index AS i
+      WHERE i.indrelid = l.oid AND (i.indisprimary OR i.indisreplident) AND a.attnum = ANY(i.indkey))))
 FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace WHERE c.oid = ANY($1::text::oid[]))";
 
 // Through domains, and through one array.
@@ -96,6 +101,8 @@ class Surveyor {
       : options_(options), publication_(publication[1]), user_(publication[4].to_text()) {
     out.snapshot = publication[0].to_text();
     via_root_ = publication[2] != Value(false);
+can_publish_generated_ = publication[5] == Value(true);
+has_generated_ = publication_.is_null() ? can_publish_generated_ : publication[6] == Value(true);
     // A table without a key can be published only without updates and deletes.
     const bool only_adds = options.skips('u') && options.skips('d');
     operations_ = !publication_.is_null() ? publication[3].to_text() : only_adds ? "ct" : "cudt";
@@ -121,7 +128,11 @@ class Surveyor {
     if (details[5] != Value(true))
       return problem(user_ + " cannot read table " + name,
                      "GRANT SELECT ON " + name + " TO " + user_ + "; and USAGE on its schema");
-    if (listed.published.is_object()) return out.tables.push_back(table_of(listed, details));
+    // Before PostgreSQL 18 its changes would lack a part of the key, and from then on its writes fail.
+if (const std::string_view generated = details[7].raw(); !generated.empty() && (generated == "v" || !has_generated_))
+return problem("the key or replica identity of table " + name + " has a generated column that is not published",
+generated == "s" && can_publish_generated_ ? "run: " + alter() + " SET (publish_generated_columns = stored);" : "give it a primary key of plain columns, and REPLICA IDENTITY DEFAULT");
+if (listed.published.is_object()) return out.tables.push_back(table_of(listed, details));
     if (details[3] != Value(true))
       return problem("table " + name + " is unlogged, so it has no changes",
                      "ALTER TABLE " + name + " SET LOGGED; or name it in tableExcludeList");
@@ -158,7 +169,7 @@ class Surveyor {
     if (publication_.is_null())
       out.publish = "CREATE PUBLICATION " + quoted_name(options_.publication) +
                     (missing_.empty() ? "" : " FOR TABLE ") + separated(missing_) +
-                    " WITH (publish_via_partition_root = true" +
+                    " WITH (publish_via_partition_root = true" + (has_generated_ ? ", publish_generated_columns = stored" : "") +
                     (operations_ == "ct" ? ", publish = 'insert, truncate');" : ");");
     else if (!missing_.empty())
       out.publish = alter() + " ADD TABLE " + separated(missing_) + ";";
@@ -215,6 +226,7 @@ class Surveyor {
   Value publication_;  // its oid; null: there is none
   std::string user_;
   bool via_root_ = true;
+bool can_publish_generated_ = false, has_generated_ = false;
   std::string operations_;
   std::map<int64_t, Listed> listed_;  // the captured ones
   std::set<int64_t> published_;

@@ -1,5 +1,5 @@
 // The texts that PostgreSQL writes for values (sql::kWalTextSettings), as values of a route and as
-// the JSON of Debezium. A text that does not have the form of its type stays text. Pure; any thread.
+// the JSON of Debezium. Pure; any thread.
 #pragma once
 
 #include <optional>

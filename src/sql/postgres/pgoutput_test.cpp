@@ -61,6 +61,25 @@ TEST(PgOutput, ATransactionIsBeginInsertsAndCommit) {
   EXPECT_EQ(commit->lsn, 0x1600000040u);
 }
 
+TEST(PgOutput, AStreamOfChangesHasOldRowsAndTheServersTexts) {
+  PgOutput in(WalContent::changes);
+  EXPECT_FALSE(decoded(in, relation(9)));
+  const std::string key = "K" + number(3, 2) + "t" + number(1, 4) + "7nn";
+  const std::string update = wrapped("U" + number(9, 4) + key + "N" + number(3, 2) + "t" + number(1, 4) + "8un");
+  const auto moved = decoded(in, update).value_or(WalEvent());
+  EXPECT_EQ(moved.old, (List{"7", {}, {}}));
+  EXPECT_EQ(moved.values, (List{"8", {}, {}}));
+  EXPECT_EQ(moved.unchanged, std::vector<size_t>{1});
+  const std::string remove = wrapped("D" + number(9, 4) + key);
+  EXPECT_EQ(decoded(in, remove).value_or(WalEvent()).old, moved.old);
+  const std::string truncate = wrapped("T" + number(1, 4) + number(0, 1) + number(9, 4));
+  EXPECT_EQ(decoded(in, truncate).value_or(WalEvent()).truncated, std::vector{moved.relation});
+  bool reply = false;
+  for (const std::string& whole : {update, remove, truncate})
+    for (size_t size = 0; size < whole.size(); ++size)
+      EXPECT_FALSE(in.decode(std::string_view(whole).substr(0, size), reply).ok()) << size;
+}
+
 TEST(PgOutput, MessagesAndSignsOfLife) {
   PgOutput in;
   const auto whole = decoded(

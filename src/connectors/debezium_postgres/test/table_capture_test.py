@@ -1,5 +1,6 @@
 """`debezium-postgres:` on a real server. Arguments: the program `drom`, and tests."""
 import json
+import re
 import subprocess
 import sys
 import unittest
@@ -61,6 +62,43 @@ class Changes(Capture):
         self.sql("UPDATE notes SET n = 0 WHERE n = 1; DELETE FROM notes WHERE n = 2")
         self.assertEqual(self.got(4), [("u", None, {"n": 0})] * 2 + [("d", None, None)] * 2)
         self.assertIn("no problems found", self.drom("doctor"))
+
+    def test_odd_tables_are_loaded_as_the_stream_tells_of_them(self):
+        self.sql("""CREATE TYPE size AS ENUM ('z', 'a'); CREATE DOMAIN code AS char(3);
+            CREATE TABLE t_keys (s size, twice integer GENERATED ALWAYS AS (2) STORED, "c ""d" code, b bytea, PRIMARY KEY (s, "c ""d", b));
+            INSERT INTO t_keys (s, "c ""d", b) SELECT s, c, b::bytea FROM unnest(enum_range(NULL::size)) AS s, unnest('{B,a,"a/"}'::text[]) AS c,
+                unnest('{1,2}'::text[]) AS b;
+            CREATE TABLE t_some (id integer PRIMARY KEY, n integer, secret text); INSERT INTO t_some VALUES (1, 1, 'x'), (2, 2, 'x');
+            CREATE TABLE t_index (id integer PRIMARY KEY, u integer NOT NULL UNIQUE); ALTER TABLE t_index REPLICA IDENTITY USING INDEX t_index_u_key;
+            CREATE TABLE t_bare (gone integer); ALTER TABLE t_bare DROP gone, REPLICA IDENTITY FULL;
+            CREATE PUBLICATION dbz_publication FOR TABLE t_some (id, n) WHERE (id > 1)""")
+        self.start("public.t_.*", incrementalSnapshotChunkSize=5, columnExcludeList=".*twice")
+        loaded = self.got(13)
+        self.assertEqual(len(by_key(loaded)), 13)
+        self.assertIn(("r", {"id": 2}, {"id": 2, "n": 2}), loaded)
+        self.sql("UPDATE t_some SET n = 0; INSERT INTO t_bare DEFAULT VALUES; COPY t_index FROM PROGRAM 'printf \"1,7\\n2,8\\n\"' CSV")
+        self.until(lambda: self.sql("SELECT count(DISTINCT id) FROM got") == [["4"]], "the rows of one COPY have ids of their own")
+        self.assertEqual(by_key(self.got(4)), {(2,): [("u", {"id": 2, "n": 0})], None: [("c", None)],
+                                               (7,): [("c", {"id": 1, "u": 7})], (8,): [("c", {"id": 2, "u": 8})]})
+        self.sql("""DELETE FROM t_index WHERE id = 1;
+            CREATE TABLE t_made (n integer, id integer GENERATED ALWAYS AS (n + 1) STORED PRIMARY KEY); INSERT INTO t_made VALUES (1)""")
+        self.assertEqual(self.got(1), [("d", {"u": 7}, None)])
+        self.until(lambda: "t_made has a generated column that is not published" in self.engine.log(), "a key that the stream lacks is refused")
+        self.sql("UPDATE t_made SET n = 2")
+
+    def test_a_user_who_owns_nothing_runs_after_the_printed_statements(self):
+        user = "u" + self.slot
+        self.sql(f"{ITEMS}; INSERT INTO items VALUES (1, 0); CREATE ROLE {user} LOGIN; GRANT ALL ON got, got_seq_seq TO {user}")
+        routes = self.cluster.folder / "routes.yaml"
+        routes.write_text(routes.read_text().replace("user=postgres", "user=" + user).replace('"}}]', '", storeSchema: drom}}]'))
+        self.prepare("public.items", createTable=False)
+        self.sql(self.drom("ddl", "--grant", user))
+        for cure in "GRANT SELECT ON public.items TO " + user, "CREATE PUBLICATION":
+            self.sql(re.search(cure + ".*?;", self.drom("doctor"))[0])
+        self.assertIn("no problems found", self.drom("doctor"))
+        self.start("public.items", createTable=False)
+        self.assertEqual(self.got(1), [("r", {"id": 1}, {"id": 1, "n": 0})])
+        self.assertEqual(self.sql("SELECT DISTINCT schemaname FROM pg_tables WHERE tablename LIKE 'drom%'"), [["drom"]])
 
     def test_a_failing_change_holds_its_key_and_a_truncate_until_it_is_edited(self):
         self.sql("CREATE TABLE items (id integer PRIMARY KEY, n integer, bytes bytea)")

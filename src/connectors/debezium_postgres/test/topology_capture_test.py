@@ -64,6 +64,19 @@ class Campaign(Capture):
         self.assertIn("all tables are loaded again", "".join(engine.log() for engine in engines))
         self.assertEqual(pair.sql("SELECT count(*) FROM drom_capture_customers"), [("0",)])
 
+    def test_a_large_value_is_read_again_only_when_its_commit_is_visible(self):
+        pair = self.enterContext(PostgresPair(synchronous=True))
+        pair.sql(f"CREATE TABLE docs (id integer PRIMARY KEY, n integer, body text); INSERT INTO docs VALUES (1, 0, {large(1)})")
+        self.engine = Engine(pair.folder, "engine", f"""- beans: [{{ name: db, type: drom.postgres, properties: {{ url: "{pair.url}" }} }}]
+- from: {{ uri: "debezium-postgres:docs", steps: [log: "row ${{body[n]}} ${{body[body]}}"] }}""").start()
+        self.addCleanup(self.engine.kill)
+        self.until(lambda: "row 0" in self.engine.log(), "the load")
+        pair.fall_behind()  # the commit is streamed, and waits for the standby
+        pair.primary.tries(f"BEGIN; UPDATE docs SET n = 1, body = {large(2)}; UPDATE docs SET n = 2; COMMIT", timeout=2)
+        pair.replication.heal()
+        self.until(lambda: "row 2" in self.engine.log(), "the second update")
+        self.assertIn("row 2 " + pair.sql("SELECT left(body, 64) FROM docs")[0][0], self.engine.log())
+
     def test_a_transaction_of_a_million_rows_takes_little_memory(self):
         self.sql("CREATE TABLE items (id integer PRIMARY KEY, note text)")
         engine = self.start("public.items", 'filter: { simple: "${body[id]} == 1000000", steps: [log: the last row] }', snapshotMode="no_data")
