@@ -17,8 +17,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   DROM_ASSERT(record_fields("(" + field + "\",)", 2) == expected);
   DROM_ASSERT(array_elements("{" + element + "\",NULL}") == drom::Value(expected));
   DROM_ASSERT(record_fields(text, 3).size() == 3);
-  const Encoding encoding{.decimals = static_cast<Encoding::Decimals>(size % 3), .intervals_as_text = size % 2 == 0};
-  for (const uint32_t oid : {kHstore, kBytea, kPoint, kFloat8, kMoney, kDate, kTime, kTimestamp, kTimestamptz, kInterval, kTimetz, kVarbit, kNumeric}) {
+  const Encoding encoding{.decimals = static_cast<Encoding::Decimals>(size % 3),
+                          .intervals_as_text = size % 2 == 0};
+  for (const uint32_t oid : {kHstore, kBytea, kPoint, kFloat8, kMoney, kDate, kTime, kTimestamp,
+                             kTimestamptz, kInterval, kTimetz, kVarbit, kNumeric}) {
     std::string json;
     append_connect_json(json, text, {oid, size % 5 == 0 ? 3 : -1, text.starts_with('{')}, encoding);
     DROM_ASSERT(!json.empty());

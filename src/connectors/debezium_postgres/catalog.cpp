@@ -101,8 +101,9 @@ class Surveyor {
       : options_(options), publication_(publication[1]), user_(publication[4].to_text()) {
     out.snapshot = publication[0].to_text();
     via_root_ = publication[2] != Value(false);
-can_publish_generated_ = publication[5] == Value(true);
-has_generated_ = publication_.is_null() ? can_publish_generated_ : publication[6] == Value(true);
+    can_publish_generated_ = publication[5] == Value(true);
+    has_generated_ =
+        publication_.is_null() ? can_publish_generated_ : publication[6] == Value(true);
     // A table without a key can be published only without updates and deletes.
     const bool only_adds = options.skips('u') && options.skips('d');
     operations_ = !publication_.is_null() ? publication[3].to_text() : only_adds ? "ct" : "cudt";
@@ -129,10 +130,14 @@ has_generated_ = publication_.is_null() ? can_publish_generated_ : publication[6
       return problem(user_ + " cannot read table " + name,
                      "GRANT SELECT ON " + name + " TO " + user_ + "; and USAGE on its schema");
     // Before PostgreSQL 18 its changes would lack a part of the key, and from then on its writes fail.
-if (const std::string_view generated = details[7].raw(); !generated.empty() && (generated == "v" || !has_generated_))
-return problem("the key or replica identity of table " + name + " has a generated column that is not published",
-generated == "s" && can_publish_generated_ ? "run: " + alter() + " SET (publish_generated_columns = stored);" : "give it a primary key of plain columns, and REPLICA IDENTITY DEFAULT");
-if (listed.published.is_object()) return out.tables.push_back(table_of(listed, details));
+    if (const std::string_view generated = details[7].raw();
+        !generated.empty() && (generated == "v" || !has_generated_))
+      return problem("the key or replica identity of table " + name +
+                         " has a generated column that is not published",
+                     generated == "s" && can_publish_generated_
+                         ? "run: " + alter() + " SET (publish_generated_columns = stored);"
+                         : "give it a primary key of plain columns, and REPLICA IDENTITY DEFAULT");
+    if (listed.published.is_object()) return out.tables.push_back(table_of(listed, details));
     if (details[3] != Value(true))
       return problem("table " + name + " is unlogged, so it has no changes",
                      "ALTER TABLE " + name + " SET LOGGED; or name it in tableExcludeList");
@@ -169,7 +174,8 @@ if (listed.published.is_object()) return out.tables.push_back(table_of(listed, d
     if (publication_.is_null())
       out.publish = "CREATE PUBLICATION " + quoted_name(options_.publication) +
                     (missing_.empty() ? "" : " FOR TABLE ") + separated(missing_) +
-                    " WITH (publish_via_partition_root = true" + (has_generated_ ? ", publish_generated_columns = stored" : "") +
+                    " WITH (publish_via_partition_root = true" +
+                    (has_generated_ ? ", publish_generated_columns = stored" : "") +
                     (operations_ == "ct" ? ", publish = 'insert, truncate');" : ");");
     else if (!missing_.empty())
       out.publish = alter() + " ADD TABLE " + separated(missing_) + ";";
@@ -226,7 +232,7 @@ if (listed.published.is_object()) return out.tables.push_back(table_of(listed, d
   Value publication_;  // its oid; null: there is none
   std::string user_;
   bool via_root_ = true;
-bool can_publish_generated_ = false, has_generated_ = false;
+  bool can_publish_generated_ = false, has_generated_ = false;
   std::string operations_;
   std::map<int64_t, Listed> listed_;  // the captured ones
   std::set<int64_t> published_;

@@ -15,9 +15,9 @@ namespace drom::capture {
 namespace {
 
 constexpr int64_t kSecondUs = 1'000'000;
-constexpr int64_t kFieldMax = 2'562'047'788; // the hours of the longest interval
+constexpr int64_t kFieldMax = 2'562'047'788;  // the hours of the longest interval
 constexpr int64_t kDayUs = 86'400 * kSecondUs;
-constexpr int32_t kTwoDecimals = 2 + 4; // as the modifier of a numeric
+constexpr int32_t kTwoDecimals = 2 + 4;              // as the modifier of a numeric
 constexpr int64_t kMonthUs = 2'629'800 * kSecondUs;  // a twelfth of 365.25 days
 // Debezium's numbers for the infinite dates, and for such timestamps in milliseconds.
 constexpr int64_t kMillisMax = 9'223'372'036'825'200'000, kMillisMin = -9'223'372'036'832'400'000;
@@ -30,10 +30,10 @@ void append_word(std::string& out, std::string_view word) {
 
 int64_t take_number(std::string_view& text) {
   int64_t out = 0;
-if (text.starts_with('+')) text.remove_prefix(1);
+  if (text.starts_with('+')) text.remove_prefix(1);
   text.remove_prefix(static_cast<size_t>(
       std::from_chars(text.data(), text.data() + text.size(), out).ptr - text.data()));
-return std::clamp<int64_t>(out, -kFieldMax, kFieldMax);
+  return std::clamp<int64_t>(out, -kFieldMax, kFieldMax);
 }
 
 bool take_sign(std::string_view& text, char sign) {
@@ -46,13 +46,13 @@ bool take_sign(std::string_view& text, char sign) {
 int64_t take_clock_us(std::string_view& text) {
   const bool negative = take_sign(text, '-');
   auto out = static_cast<uint64_t>(take_number(text) * 3600 * kSecondUs);
-for (const int64_t unit : {60 * kSecondUs, kSecondUs})
-if (take_sign(text, ':')) out += static_cast<uint64_t>(take_number(text) * unit);
+  for (const int64_t unit : {60 * kSecondUs, kSecondUs})
+    if (take_sign(text, ':')) out += static_cast<uint64_t>(take_number(text) * unit);
   if (take_sign(text, '.'))
     for (int64_t unit = kSecondUs / 10; !text.empty() && is_digit(text[0]);
          unit /= 10, text.remove_prefix(1))
       out += static_cast<uint64_t>((text[0] - '0') * unit);
-return static_cast<int64_t>(negative ? 0 - out : out);
+  return static_cast<int64_t>(negative ? 0 - out : out);
 }
 
 // Days since 1970. Years go beyond std::chrono::year, and the calendar repeats after 400 of them.
@@ -110,7 +110,8 @@ void append_real(std::string& out, std::string_view text) {
   if (text.find_first_of(".e") == kNone) out += ".0";
 }
 
-void append_decimal(std::string& out, std::string_view text, int32_t modifier, Encoding::Decimals mode) {
+void append_decimal(std::string& out, std::string_view text, int32_t modifier,
+                    Encoding::Decimals mode) {
   const bool finite = is_digit(text.back());
   if (mode == Encoding::Decimals::real) return append_real(out, text);
   if (mode == Encoding::Decimals::text)
@@ -120,11 +121,11 @@ void append_decimal(std::string& out, std::string_view text, int32_t modifier, E
                                              : "POSITIVE_INFINITY");
   if (!finite) return static_cast<void>(out += "null");
   if (modifier >= 0) {
-// The scale is a signed number of 11 bits. If it is negative, the text ends with zeros for it.
-const int scale = (((modifier - 4) & 0x7FF) ^ 0x400) - 0x400;
-text.remove_suffix(std::min(text.size(), static_cast<size_t>(std::max(0, -scale))));
-return append_word(out, unscaled(text));
-}
+    // The scale is a signed number of 11 bits. If it is negative, the text ends with zeros for it.
+    const int scale = (((modifier - 4) & 0x7FF) ^ 0x400) - 0x400;
+    text.remove_suffix(std::min(text.size(), static_cast<size_t>(std::max(0, -scale))));
+    return append_word(out, unscaled(text));
+  }
   const size_t point = text.find('.');
   if (point != kNone) text = text.substr(0, text.find_last_not_of('0') + 1);
   out += R"({"scale":)" + std::to_string(point == kNone ? 0 : text.size() - point - 1) +
@@ -145,8 +146,9 @@ void append_timestamp(std::string& out, std::string_view text, bool in_ms) {
   const int64_t days = take_date(text), us = take_clock_us(text);
   // The last years of PostgreSQL's range overflow, as they do in Debezium.
   const int64_t unit = in_ms ? 1000 : 1;
-const auto all = static_cast<uint64_t>(days) * static_cast<uint64_t>(kDayUs / unit) + static_cast<uint64_t>(us / unit);
-append_json(out, Value(static_cast<int64_t>(all)));
+  const auto all = static_cast<uint64_t>(days) * static_cast<uint64_t>(kDayUs / unit) +
+                   static_cast<uint64_t>(us / unit);
+  append_json(out, Value(static_cast<int64_t>(all)));
 }
 
 // "2026-01-02 03:04:05.5+00" as "2026-01-02T03:04:05.500000Z"
@@ -161,7 +163,7 @@ void append_zoned(std::string& out, std::string_view text, size_t digits) {
 
 void append_zoned_time(std::string& out, std::string_view text) {
   int64_t us = take_clock_us(text) % kDayUs;
-us = (us - take_clock_us(text) % kDayUs + kDayUs) % kDayUs;
+  us = (us - take_clock_us(text) % kDayUs + kDayUs) % kDayUs;
   const int64_t seconds = us / kSecondUs;
   append_word(out, padded(seconds / 3600, 2) + ":" + padded(seconds / 60 % 60, 2) + ":" +
                        padded(seconds % 60, 2) + fraction(us % kSecondUs, 0) + "Z");
@@ -254,7 +256,7 @@ void append_scalar(std::string& out, const Value& value, const Type& type,
     case kFloat4:
     case kFloat8: return append_real(out, text);
     case kNumeric: return append_decimal(out, text, type.modifier, encoding.decimals);
-    case kMoney: return append_decimal(out, money_digits(text), kTwoDecimals,encoding.decimals);
+    case kMoney: return append_decimal(out, money_digits(text), kTwoDecimals, encoding.decimals);
     case kDate:
       if (text.ends_with("infinity"))
         return static_cast<void>(out += text[0] == '-' ? kDateMin : kDateMax);

@@ -172,7 +172,7 @@ async<Result<void>> Loader::advance(const Survey& survey, std::deque<Change>& ou
     Load& load = at->second;
     Result<void> done;
     if (!load.writers_ended) done = co_await await_writers(table, load);
-    if (done && load.writers_ended && load.definition != table.definition) {
+    if (done && load.writers_ended && (!load.shape || load.definition != table.definition)) {
       Result<ShapePtr> shape = co_await describe(database_, options_, table.relation);
       if (shape) {
         load.shape = std::move(*shape);

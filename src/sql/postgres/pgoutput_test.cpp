@@ -65,7 +65,8 @@ TEST(PgOutput, AStreamOfChangesHasOldRowsAndTheServersTexts) {
   PgOutput in(WalContent::changes);
   EXPECT_FALSE(decoded(in, relation(9)));
   const std::string key = "K" + number(3, 2) + "t" + number(1, 4) + "7nn";
-  const std::string update = wrapped("U" + number(9, 4) + key + "N" + number(3, 2) + "t" + number(1, 4) + "8un");
+  const std::string update =
+      wrapped("U" + number(9, 4) + key + "N" + number(3, 2) + "t" + number(1, 4) + "8un");
   const auto moved = decoded(in, update).value_or(WalEvent());
   EXPECT_EQ(moved.old, (List{"7", {}, {}}));
   EXPECT_EQ(moved.values, (List{"8", {}, {}}));
