@@ -89,7 +89,7 @@ Specs stream_options() {
           "truncateBeforeLoad",
           "Each load of a table begins with a truncate, so that a copy loses the rows that are gone."),
       number_option("incrementalSnapshotChunkSize", "The most rows that a load reads at once.",
-                    "4096", 1, 20'000),
+                    "1024", 1, 20'000),
       number_option("signalPollIntervalMs",
                     "How often new tables and requests for a load are looked for.", "5s", 100,
                     kHourMs, duration)};

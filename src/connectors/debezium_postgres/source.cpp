@@ -288,6 +288,7 @@ class CaptureSource final : public outbox::LogSource {
           shard_.log.warn(options_.uri, load_error_);
       }
       if (!queue_.empty() || !stream_) co_return Result<void>();
+      if (std::exchange(gathers_, false)) co_await shard_.clock.sleep(outbox::kGather);
       Result<std::vector<sql::WalEvent>> events =
           co_await stream_->read(kEventsMax, loader_->pending() > 0 ? 10 * kShortWait : kWait);
       if (!events) {
@@ -295,6 +296,8 @@ class CaptureSource final : public outbox::LogSource {
         unreadable_ = events.error().type == outbox::kYoungerPublication;
         co_return events.error();
       }
+      gathers_ = events->size() >= outbox::kBacklogRows && events->size() < kEventsMax &&
+                 changes_->time() < events->back().sent - outbox::kBacklogAge;
       changes_->add(std::move(*events));
     }
     co_return co_await changes_->take(queue_);
@@ -406,6 +409,7 @@ class CaptureSource final : public outbox::LogSource {
   int failures_ = 0;
   int failed_leases_ = 0;
   bool unreadable_ = false;
+  bool gathers_ = false;  // the last read has found a backlog
 };
 
 }  // namespace

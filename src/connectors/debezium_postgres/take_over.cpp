@@ -72,10 +72,10 @@ class Planner {
             "\n      parameters:\n";
     for (const auto& [option, value] : parameters_)
       yaml += "        " + option + ": " + to_json(value) + "\n";
-    yaml += "      steps:\n" + steps_ + "        - toD:\n            uri: kafka:${header" +
-            (routes ? "[outbox.topic]" : ".CamelDebeziumIdentifier") + "}\n";
-    yaml += "            parameters:\n              brokers: " +
-            to_json("{{kafka.brokers:" + brokers + "}}") + "\n";
+    yaml += "      steps:\n" + steps_ + "        - to:\n            uri: kafka:changes\n";
+    yaml += std::string("            parameters:\n              overrideTopic: ${header") +
+            (routes ? "[outbox.topic]" : ".CamelDebeziumIdentifier") +
+            "}\n              brokers: " + to_json("{{kafka.brokers:" + brokers + "}}") + "\n";
     out_.route = std::move(yaml);
     return std::move(out_);
   }

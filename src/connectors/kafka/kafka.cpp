@@ -165,6 +165,9 @@ class KafkaEndpoint final : public Endpoint,
     Result<std::shared_ptr<Serde>> made = Serde::make(config_, options, conversion, context_);
     if (!made) return made.error();
     options.serde = std::move(*made);
+    if (options.serde && options.topic)
+      return Error(ErrorKind::config, "overrideTopic cannot be used with a schema registry",
+                   "use toD, so that each topic has its subjects");
     return {};
   }
 
@@ -173,8 +176,8 @@ class KafkaEndpoint final : public Endpoint,
   std::string uri_;
   BuildContext& context_;
   Shared shared_;
-  bool many_topics_ =
-      config_.flag("topicIsPattern") || config_.text("topic").find(',') != std::string::npos;
+  bool many_topics_ = config_.flag("topicIsPattern") || config_.given("overrideTopic") ||
+                      config_.text("topic").find(',') != std::string::npos;
 };
 
 // The table of a context holds the object itself; endpoints share its ownership.
@@ -249,7 +252,7 @@ Result<void> make_idle_bean(const std::string& name, const Config&, BuildContext
 }  // namespace kafka
 
 void register_kafka_connector(Registry& registry) {
-  constexpr const char* kTopic = "choose the topic at the step: `toD: kafka:${header.topic}`";
+  constexpr const char* kTopic = "choose the topic at the step: `overrideTopic=${header.topic}`";
   constexpr const char* kTime = "leave it out: a record has the time at which it is sent";
   ComponentInfo info{"kafka", kafka::endpoint_spec, kafka::make_kafka};
   info.message_id_headers = {"kafka.topic", "kafka.partition", "kafka.offset", "kafka.timestamp"};

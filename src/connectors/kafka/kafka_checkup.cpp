@@ -97,7 +97,8 @@ class KafkaExamination {
     }
     out_.server_failed = out_.problems.size() == cluster->brokers.size();
     if (out_.server_failed) co_return;
-    if (use == EndpointUse::computed || options_.pattern) co_return out_.ok("the brokers answer");
+    if (use == EndpointUse::computed || options_.pattern || options_.topic)
+      co_return out_.ok("the brokers answer");
     for (const std::string& topic : options_.topics) co_await check_topic(topic, use);
   }
 

@@ -50,7 +50,7 @@ async<> Sender::send(Batch& batch, const Options& target, const Scope& scope) {
       batch[i].fail(std::move(*part.error));
     } else if (part.wants_metadata && part.partition >= 0) {
       Headers& headers = batch[i].message.headers;
-      headers.set("kafka.sent.topic", Value(target.topics.front()));
+      headers.set("kafka.sent.topic", Value(part.topic_or(target)));
       headers.set("kafka.sent.partition", Value(int64_t{part.partition}));
       headers.set("kafka.sent.offset", Value(part.offset));
       headers.set("kafka.sent.timestamp", Value(part.timestamp));

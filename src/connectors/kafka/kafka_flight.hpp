@@ -7,7 +7,12 @@ namespace drom::kafka {
 
 // One in-flight exchange.
 struct Sender::Part {
+  const std::string& topic_or(const Options& target) const {
+    return topic.empty() ? target.topics.front() : topic;
+  }
+
   Flight* flight = nullptr;
+  std::string topic;
   std::unique_ptr<Error> error;
   size_t outstanding = 0;
   // Of the last record.

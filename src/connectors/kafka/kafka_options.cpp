@@ -224,21 +224,6 @@ std::vector<std::string> split_topics(const std::string& text, bool pattern) {
   return out;
 }
 
-// Applies the broker's naming rule, because librdkafka cannot handle arbitrary names.
-Result<void> check_topic(const std::string& name) {
-  constexpr std::string_view kLegal =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
-  const char* wrong = nullptr;
-  if (name.size() > 249) wrong = "longer than 249 characters";
-  if (name == "." || name == "..") wrong = "no name for Kafka";
-  if (name.find_first_not_of(kLegal) != std::string::npos)
-    wrong = "made of other characters than Kafka allows";
-  if (!wrong) return {};
-  return Error(ErrorKind::config, "the topic '" + name.substr(0, 60) + "' is " + wrong,
-               "letters, digits, '.', '_' and '-' are allowed; topicIsPattern=true takes a regular "
-               "expression");
-}
-
 Result<void> read_consumer(const Reader& r, const Config& config, Options& out) {
   out.group = r.text("groupId");
   out.commits = config.given("autoCommitEnable") ? config.flag("autoCommitEnable")
@@ -284,6 +269,7 @@ Result<void> read_producer(const Reader& r, const Config& config, const Delivery
                            std::string_view instance, Options& out) {
   out.key = config.expression("key");
   out.partition = config.expression("partitionKey");
+  out.topic = config.expression("overrideTopic");
   if (out.assigned.size() == 1) out.fixed_partition = out.assigned.front();
   out.record_metadata = config.flag("recordMetadata");
   out.empty_for_null = config.text("nullBody") == "empty";
@@ -322,6 +308,21 @@ Result<void> check_producer_times(const Reader& r, bool transactional) {
 }
 
 }  // namespace
+
+Result<void> check_topic(const std::string& name) {
+  const auto legal = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
+           c == '_' || c == '-';
+  };
+  const char* wrong = nullptr;
+  if (name.size() > 249) wrong = "longer than 249 characters";
+  if (name == "." || name == "..") wrong = "no name for Kafka";
+  if (!std::ranges::all_of(name, legal)) wrong = "made of other characters than Kafka allows";
+  if (!wrong) return {};
+  return Error(ErrorKind::config, "the topic '" + name.substr(0, 60) + "' is " + wrong,
+               "letters, digits, '.', '_' and '-' are allowed; topicIsPattern=true takes a regular "
+               "expression");
+}
 
 Result<Options> read_options(const Config& config, const ConnectionFactory* factory, Role role,
                              std::string_view instance) {

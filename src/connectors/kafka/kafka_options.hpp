@@ -77,6 +77,7 @@ struct Options {
   // Producer.
   ExpressionPtr key;
   ExpressionPtr partition;
+  ExpressionPtr topic;
   std::optional<int32_t> fixed_partition;
   bool record_metadata = false;
   bool empty_for_null = false;
@@ -105,6 +106,8 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
 // Warns about options that do not have the effect they suggest.
 void warn_source(const Config& config, Diagnostics& problems);
 void warn_target(const Config& config, const Options& options, Diagnostics& problems);
+// Applies the broker's naming rule, because librdkafka cannot handle arbitrary names.
+Result<void> check_topic(const std::string& name);
 // Validates the options for use as a source.
 Result<void> check_consumer(const Options& options);
 Result<void> check_producer(const Options& options);

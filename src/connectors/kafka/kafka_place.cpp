@@ -1,4 +1,4 @@
-// Chooses the key and the partition of a message.
+// Chooses the topic, the key and the partition of a message.
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_sender.hpp"
 
@@ -19,6 +19,14 @@ const Value* partition_header(const Headers& headers) {
 Result<Sender::Place> Sender::place_of(const Exchange& exchange, const Options& target,
                                        const Scope& scope) const {
   Place out;
+  if (target.topic) {
+    const Result<Value> topic = target.topic->evaluate(exchange, scope.eval());
+    if (!topic) return topic.error();
+    out.topic = topic->to_text();
+    if (const Result<void> legal = check_topic(out.topic); !legal)
+      return Error(ErrorKind::data, target.uri + ": " + legal.error().what,
+                   "letters, digits, '.', '_' and '-' are allowed");
+  }
   if (target.key) {
     Result<Value> key = target.key->evaluate(exchange, scope.eval());
     if (!key) return std::move(key.error());

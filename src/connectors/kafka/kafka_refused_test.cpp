@@ -90,6 +90,23 @@ TEST_F(KafkaRefused, AWrongClockIsNoRecordsFault) {
   EXPECT_NE(sent.error->message().find("clock"), std::string::npos) << sent.error->message();
 }
 
+TEST_F(KafkaRefused, AnIllegalTopicOfAMessageCostsOnlyThatMessage) {
+  const std::string usual = make_topic();
+  const std::string other = make_topic(1, "-other");
+  Producer& to = producer(usual, {{"overrideTopic", "${body}"}, {"recordMetadata", "true"}});
+  Batch batch;
+  for (const std::string& topic : {other, std::string(), std::string("a?b"), other})
+    batch.push_back(with_body(Value(topic)));
+  batch.push_back(with_key("with headers", other));
+  batch = send_all(to, std::move(batch));
+  EXPECT_EQ(failures(batch), 1u);
+  ASSERT_TRUE(batch[2].failed());
+  EXPECT_EQ(batch[2].error->kind, ErrorKind::data);
+  EXPECT_EQ(batch[3].message.headers.find("kafka.sent.topic")->to_text(), other);
+  EXPECT_EQ(read(usual).size(), 1u);
+  EXPECT_EQ(read(other).size(), 3u);
+}
+
 TEST_F(KafkaRefused, APartitionThatOnlyTheOptionsNameIsNoRecordsFault) {
   const std::string topic = make_topic();
   const Exchange fixed = send(producer(topic, {{"partitionNumber", "7"}}), with_body(Value("x")));

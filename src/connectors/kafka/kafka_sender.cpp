@@ -90,7 +90,8 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
       part.error = std::make_unique<Error>(std::move(place.error()));
       continue;
     }
-    const auto& [key, partition] = places.emplace_back(std::move(*place));
+    auto& [chosen, key, partition] = places.emplace_back(std::move(*place));
+    part.topic = std::move(chosen);
     const Value& body = message->body;
     const List* const list = body.as_list();
     if (list && records.empty()) records.reserve(list->size());
@@ -124,7 +125,8 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
 // Leaves `records` empty.
 async<> Sender::put(Records& records, const Options& target) {
   for (size_t next = 0; next < records.size();) {
-    if (refuse_when_closed(*static_cast<Part*>(records[next]._private), target)) {
+    Part& first = *static_cast<Part*>(records[next]._private);
+    if (refuse_when_closed(first, target)) {
       ++next;
       continue;
     }
@@ -132,8 +134,10 @@ async<> Sender::put(Records& records, const Options& target) {
     // record whose per-record partition it refuses.
     const int32_t partition = records[next].partition;
     size_t end = next;
-    while (end < records.size() && records[end].partition == partition) ++end;
-    Topic& to = topic(target.topics.front());
+    while (end < records.size() && records[end].partition == partition &&
+           static_cast<Part*>(records[end]._private)->topic == first.topic)
+      ++end;
+    Topic& to = topic(first.topic_or(target));
     rd_kafka_produce_batch(to.handle, partition, RD_KAFKA_MSG_F_COPY, &records[next],
                            static_cast<int>(end - next));
     bool room = true;
@@ -149,8 +153,9 @@ async<> Sender::put(Records& records, const Options& target) {
 
 // False if the queue is full.
 bool Sender::try_put(const rd_kafka_message_t& record, HeadersPtr& headers, const Options& target) {
-  if (refuse_when_closed(*static_cast<Part*>(record._private), target)) return true;
-  Topic& to = topic(target.topics.front());
+  Part& part = *static_cast<Part*>(record._private);
+  if (refuse_when_closed(part, target)) return true;
+  Topic& to = topic(part.topic_or(target));
   rd_kafka_resp_err_t answer = produce(to, record, headers);
   // Tracing must not make a record too large.
   for (const char* const name : {"tracestate", "traceparent"})
@@ -216,7 +221,7 @@ bool Sender::took(Topic& to, const rd_kafka_message_t& record, rd_kafka_resp_err
 }
 
 Error Sender::refusal(rd_kafka_resp_err_t code, const Options* target, const Topic& to) const {
-  Error out = kafka_error(target ? target->uri : uri_, code);
+  Error out = kafka_error(std::string("kafka:") + rd_kafka_topic_name(to.handle), code);
   if (code == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION && target && target->fixed_partition) {
     out.kind = ErrorKind::denied;  // the endpoint chose the partition, not the record
     out.hint = "the topic has fewer partitions than partitionNumber says";

@@ -54,8 +54,9 @@ class Sender {
     // unknown; librdkafka then drops queued records and refuses more until the next refresh.
     bool exists = false;
   };
-  // The key and the partition of an exchange's records.
+  // Where the records of an exchange go.
   struct Place {
+    std::string topic;  // empty: that of the URI
     Value key;
     int32_t partition = RD_KAFKA_PARTITION_UA;
   };

@@ -221,6 +221,11 @@ std::vector<OptionSpec> producer_options() {
        .doc = "Number of the partition to write to; overrides the key. Without this option it is "
               "the header CamelKafkaPartitionKey, if a step has set it.",
        .example = "${header.partition}"},
+      {.name = "overrideTopic",
+       .type = OptionType::expression,
+       .doc = "The topic of each message; if it is empty, that of the URI. Faster than toD, which "
+              "sends one message at a time.",
+       .example = "${header.topic}"},
       choice("nullBody", "What a message without a body becomes: a tombstone or an empty record.",
              "tombstone", {"tombstone", "empty"}),
       flag("recordMetadata",

@@ -24,11 +24,6 @@ constexpr Backoff kStreamRetry{milliseconds(200), 2, milliseconds(10'000)};
 constexpr milliseconds kPatience{2'000};
 constexpr milliseconds kRead{1'000};
 constexpr size_t kEventsMax = 3000;  // of one read
-// The server decodes a backlog row by row. A pause between reads collects batches, which cost the
-// server, the relay and the target far less.
-constexpr milliseconds kGather{8};
-constexpr milliseconds kBacklogAge{200};
-constexpr size_t kBacklogRows = 4;  // in one read
 constexpr milliseconds kCatchUp{20};
 constexpr milliseconds kSyncEvery{1'000};  // while rows come
 // Reconnect after this many heartbeat intervals without any data.

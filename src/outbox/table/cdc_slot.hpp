@@ -13,6 +13,12 @@
 
 namespace drom::outbox {
 
+// The server decodes a backlog row by row. A pause between reads collects batches, which cost the
+// server, the relay and the target far less.
+inline constexpr milliseconds kGather{8};
+inline constexpr milliseconds kBacklogAge{200};
+inline constexpr size_t kBacklogRows = 4;  // in one read
+
 // The error of a stream whose publication did not exist at the slot's position.
 inline constexpr std::string_view kYoungerPublication = "42704";
 
