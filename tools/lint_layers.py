@@ -8,7 +8,7 @@ from lint_text import LITERAL, line_of
 # Lowest first: a layer includes only itself and layers before it.
 MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe", "resilience",
           "net/stream", "net/http/wire", "net/http/client", "net/http/server",
-          "credentials", "net/amqp", "net/aws", "broker", "login", "codec", "codec/xml", "codec/protobuf", "sql",
+          "credentials", "net/amqp", "net/aws", "broker", "files", "login", "codec", "codec/xml", "codec/protobuf", "sql",
           "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay", "durable", "saga",
           "eip", "eip/steps", "engine", "dsl"]
 PLUGINS = ["formats", "languages", "connectors", "rest"]
@@ -17,7 +17,7 @@ HIGHEST_LIBRARY = "saga"
 PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
 # A library can use the name of the connector that is built on it.
 OWN_NAMES = {"net": {"http", "amqp"}, "sql": {"sql"}, "outbox": {"outbox"}, "saga": {"saga"},
-             "durable": {"dead-letters"},
+             "durable": {"dead-letters"}, "files": {"file"},
              "otel": {"http"}, "app": {"file"}, "testing": {"http", "log", "mock", "stub"},
              "app/cli": {"file", "http", "outbox", "seda"},  # URLs, and the stores that its commands are for
              "prove": {"log", "mock", "outbox", "saga", "seda", "sql"}}  # none is an outside system

@@ -683,6 +683,7 @@ exempt_components:
   nats: modelled by the source partitions and the target broker
   kafka: modelled by the sources partitions and batches, and the target broker
   file: modelled by the source batches and the target broker
+  sftp: as file
   platform-http: modelled by the source caller
   grpc: modelled by the source caller and the target service
   http: modelled by the target service

@@ -225,7 +225,7 @@ class Docs(unittest.TestCase):
             self.assertEqual((mine / "README.md").read_text(), "# My project\n")
 
     def test_doc_of_a_name_of_camel_says_what_is_here(self):
-        for name, hint in {"sftp": "use `file`", "scatter-gather": "use `multicast`", "outbx": "did you mean 'outbox'"}.items():
+        for name, hint in {"file-watch": "use `file`", "scatter-gather": "use `multicast`", "outbx": "did you mean 'outbox'"}.items():
             with self.subTest(name):
                 answer = drom("doc", name)
                 self.assertEqual((answer.returncode, answer.stdout), (64, ""))

@@ -108,7 +108,7 @@ void add_doc(CLI::App& app, int& exit_code) {
       ->type_name("DIR");
   verb->footer(
       "Examples:\n  drom doc\n  drom doc sql\n  drom doc idempotentConsumer\n"
-      "  drom doc sftp      what to use for a name of Camel that is not here\n\n"
+      "  drom doc ftp       what to use for a name of Camel that is not here\n\n"
       "Exit codes: 0, 64 no such name, or a folder with something else in it.");
   verb->callback([options, &exit_code] { exit_code = doc(*options); });
 }

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "connectors/file/file_endpoint.hpp"
+#include "connectors/file/local.hpp"
 #include "rt/files/file_source.hpp"
 #include "spi/claim_store.hpp"
 #include "spi/test_doubles.hpp"

@@ -1,8 +1,11 @@
-// A harness with the file component and an empty folder that goes away with the test.
+// A harness with the file component and an empty folder that goes away with the test. With
+// DROM_FILES_OVER_SFTP the endpoints reach that folder through sftp:, so both pass one suite.
 #pragma once
 
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -22,6 +25,12 @@ class FileFixture : public ::testing::Test {
     std::string name = (fs::path(::testing::TempDir()) / "drom-file-XXXXXX").string();
     DROM_ASSERT(::mkdtemp(name.data()));
     folder = fs::canonical(name);
+    if (!over_sftp()) return;
+#ifdef DROM_SFTP
+    register_sftp_connector(harness.registry());
+#endif
+    ::umask(0);  // the server runs as another user
+    fs::permissions(folder, fs::perms::all);
   }
   ~FileFixture() override {
     std::error_code ignored;
@@ -31,8 +40,19 @@ class FileFixture : public ::testing::Test {
 
   std::unique_ptr<Endpoint> endpoint(Options more = {}, const std::string& sub = "") {
     more.emplace_back("directoryName", (folder / sub).string());
-    return make_endpoint(harness, "file", more);
+    if (!over_sftp()) return make_endpoint(harness, "file", more);
+    const auto has = [&](std::string_view name) {
+      return std::ranges::any_of(more, [&](const auto& one) { return one.first == name; });
+    };
+    if (!has("readLock")) more.emplace_back("readLock", "markerFile");
+    if (!has("move") && !has("noop") && !has("delete")) more.emplace_back("move", ".camel");
+    const std::string keys = std::getenv("DROM_TEST_SFTP_KEYS");
+    more.emplace_back("host", std::string("partner@") + std::getenv("DROM_TEST_SFTP"));
+    more.emplace_back("privateKeyFile", keys + "/user");
+    more.emplace_back("knownHostsFile", keys + "/known_hosts");
+    return make_endpoint(harness, "sftp", more);
   }
+  static bool over_sftp() { return std::getenv("DROM_FILES_OVER_SFTP") != nullptr; }
   void put(const std::string& name, std::string_view content = "x") const {
     fs::create_directories((folder / name).parent_path());
     std::ofstream(folder / name, std::ios::binary) << content;

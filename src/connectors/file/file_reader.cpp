@@ -6,9 +6,9 @@
 
 #include "base/not_found.hpp"
 #include "base/utf8.hpp"
-#include "connectors/file/file_endpoint.hpp"
-#include "connectors/file/file_headers.hpp"
+#include "connectors/file/local.hpp"
 #include "connectors/file/media_type.hpp"
+#include "files/file_headers.hpp"
 #include "rt/files/file_source.hpp"
 
 namespace drom::file {
@@ -51,7 +51,7 @@ std::string type_of(const OpenFile& file, const std::string& charset) {
 }
 
 // Opens the directory each time: it may be a link that leads elsewhere after a deployment.
-Result<Found> find(const ProducerOptions& options, const std::string& name) {
+Result<Found> find(const ReaderOptions& options, const std::string& name) {
   const Result<DirectoryPtr> directory = Directory::open(options.path, FolderRules{false});
   if (!directory) return directory.error();
   const Error missing = not_found("there is no file '" + name + "'");
@@ -61,14 +61,14 @@ Result<Found> find(const ProducerOptions& options, const std::string& name) {
   if (!file) return std::move(file.error());
   Found out;
   out.type = type_of(*file, options.charset);
-  out.headers = headers_of(file->info, **directory, options.path);
+  out.headers = headers_of(file->info, (*directory)->path(), options.path);
   out.file = std::move(*file);
   return out;
 }
 
 class FileReader final : public Producer {
  public:
-  FileReader(std::shared_ptr<const ProducerOptions> options, std::shared_ptr<Lane> lane)
+  FileReader(std::shared_ptr<const ReaderOptions> options, std::shared_ptr<Lane> lane)
       : options_(std::move(options)), lane_(std::move(lane)) {}
 
   bool takes_streams() const override { return !options_->file_name->reads_body(); }
@@ -103,14 +103,14 @@ class FileReader final : public Producer {
     message.answer = true;
   }
 
-  std::shared_ptr<const ProducerOptions> options_;
+  std::shared_ptr<const ReaderOptions> options_;
   std::shared_ptr<Lane> lane_;
 };
 
 }  // namespace
 
-std::unique_ptr<Producer> make_reader(const ProducerOptions& options, std::shared_ptr<Lane> lane) {
-  return std::make_unique<FileReader>(std::make_shared<const ProducerOptions>(options),
+std::unique_ptr<Producer> make_reader(const ReaderOptions& options, std::shared_ptr<Lane> lane) {
+  return std::make_unique<FileReader>(std::make_shared<const ReaderOptions>(options),
                                       std::move(lane));
 }
 

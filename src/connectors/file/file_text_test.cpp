@@ -1,4 +1,4 @@
-#include "connectors/file/file_text.hpp"
+#include "files/file_text.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,9 @@
 // Files that change while the route has them, and names that are taken.
 #include "connectors/file/file_fixture.hpp"
-#include "connectors/file/own_file.hpp"
-#include "connectors/file/streamed_file.hpp"
+#include "connectors/file/local.hpp"
 #include "drom/rt/body_stream.hpp"
+#include "files/own_file.hpp"
+#include "files/streamed_file.hpp"
 #include "model/attachment.hpp"
 
 namespace drom::testing {
@@ -135,9 +136,9 @@ TEST_F(FileDeliveries, KeepTheirOwnDoneFile) {
 
 TEST_F(FileDeliveries, EndTheirStreamWhenTheyChange) {
   put("a", "1\n");
-  const auto directory = *file::Directory::open(folder.string(), {});
-  Lane lane(harness.io(), "test");
-  const auto stream = file::stream_file(*file::open_file(*directory, "a"), lane, {});
+  const auto files = file::local_files(std::make_shared<Lane>(harness.io(), "test"));
+  const auto directory = *harness.run(files->open(folder.string(), {}));
+  const auto stream = file::stream_file(*directory->open("a"), files, {});
   EXPECT_EQ(*harness.run(stream->next()), "1\n");
   append("a", "2\n");
   const Result<std::string> end = harness.run(stream->next());
@@ -146,10 +147,11 @@ TEST_F(FileDeliveries, EndTheirStreamWhenTheyChange) {
 }
 
 TEST_F(FileDeliveries, ThatAreStreamedGetTheCharsetOfTheWholeFile) {
-  const auto directory = *file::Directory::open(folder.string(), {});
+  const auto files = file::local_files(std::make_shared<Lane>(harness.io(), "test"));
+  const auto directory = *harness.run(files->open(folder.string(), {}));
   const auto guess = [&](const std::string& first, const std::string& last) {
     put("a", first + std::string(200'000, '.') + last);
-    return file::guess_charset(*file::open_file(*directory, "a"));
+    return file::guess_charset(**directory->open("a"), UINT64_MAX);
   };
   EXPECT_EQ(guess("K\xF6ln", "M\xE1laga"), "windows-1252");
   EXPECT_EQ(guess("K\xF6ln", "Málaga"), "");

@@ -37,6 +37,7 @@ constexpr std::string_view kComponents = R"(
   quartz Quartz
   scheduler Scheduler
   seda SEDA
+  sftp SFTP
   spring-rabbitmq Spring RabbitMQ
   spring-redis Spring Redis
   sql SQL
@@ -87,7 +88,6 @@ constexpr std::string_view kComponents = R"(
   ftps FTPS
   mina-sftp MINA SFTP
   scp SCP
-  sftp SFTP
   smb SMB
 > use [file]
   file-watch File Watch

@@ -86,8 +86,8 @@ TEST(CatalogAdvice, IsTheFirstThatTheRegistryHas) {
 }
 
 TEST_F(Catalog, TellsWhatCamelHasFromWhatNobodyHas) {
-  EXPECT_EQ(text(unknown(registry, Kind::component, "sftp")),
-            "E0303 the component 'sftp' is known in Camel, not supported yet | "
+  EXPECT_EQ(text(unknown(registry, Kind::component, "ftp")),
+            "E0303 the component 'ftp' is known in Camel, not supported yet | "
             "use `file` in a folder that another program mounts or mirrors");
   EXPECT_EQ(text(unknown(registry, Kind::component, "disruptor")),
             "E0303 the component 'disruptor' is known in Camel, not supported yet | write `seda`");

@@ -40,6 +40,10 @@ std::string temporary_name(std::string_view unique) {
   return out;
 }
 
+bool is_temporary_name(std::string_view base) {
+  return base.starts_with(kPrefix) && base.ends_with(kSuffix);
+}
+
 Result<Fd> create_temporary(const Place& place) {
   for (int attempt = 1; attempt <= 2; ++attempt) {
     Fd fd(::openat(place.folder.get(), place.base.c_str(),
@@ -68,8 +72,7 @@ Result<size_t> drop_leftovers(const Directory& directory, WallTime now) {
   if (!dir) return io_error(errno, "list", directory.path());
   size_t dropped = 0;
   while (const dirent* entry = ::readdir(dir.get())) {
-    const std::string_view name(entry->d_name);
-    if (!name.starts_with(kPrefix) || !name.ends_with(kSuffix)) continue;
+    if (!is_temporary_name(entry->d_name)) continue;
     if (drop_if_left(fd, entry->d_name, before_ms)) ++dropped;
   }
   return dropped;

@@ -13,6 +13,7 @@ namespace drom::file {
 
 // `unique` must differ between all writers to the directory.
 std::string temporary_name(std::string_view unique);
+bool is_temporary_name(std::string_view base);
 
 // Creates and locks the file. Replaces an existing file unless it is locked.
 Result<Fd> create_temporary(const Place& place);

@@ -1,7 +1,7 @@
 - from:
     uri: file-watch:reports
     steps:
-      - to: sftp:files.example.com/reports
+      - to: ftps:files.example.com/reports
       - to: "disruptor:shop"
       - toD: "pulsar:queue.${header.queue}"
       - to:

@@ -1,0 +1,59 @@
+// The session of one login, replaced when it breaks. If that fails, every call fails at once with
+// not_connected until open() or the next tick, so that a batch waits for a dead server only once.
+// All calls block and belong on the lane, except where noted.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <mutex>
+
+#include "connectors/sftp/client.hpp"
+#include "connectors/sftp/markers.hpp"
+
+namespace drom::sftp {
+
+class Connection : public std::enable_shared_from_this<Connection> {
+ public:
+  explicit Connection(Settings settings) : settings_(std::move(settings)), markers_(*this) {}
+
+  // Connects unless it is connected. Later sessions log in as `who` too.
+  Result<void> open(credentials::Credential who);
+  Result<ClientPtr> client();
+  Result<Reply> call(const Request& request, Type expected = Type::status);
+  // For a request that can be repeated: servers and firewalls end idle sessions without a word.
+  // `used` gets the session that has answered.
+  Result<Reply> ask(const Request& request, Type expected, ClientPtr* used = nullptr);
+  // By Type::stat or Type::lstat. nullopt: there is no such name.
+  Result<std::optional<Attributes>> attributes_of(const std::string& path, Type how = Type::lstat);
+  // A missing file is fine.
+  Result<void> remove(const std::string& path);
+
+  Markers& markers() { return markers_; }
+  // Any thread, as is the next. A tick is a fixed part of the markers' lease.
+  void tick() { ++ticks_; }
+  // Runs `work` on the lane before the next request. It is for destructors.
+  void clean_up_later(std::function<void(Connection&)> work);
+  uint64_t ticks() const { return ticks_; }
+  // Call it after each tick.
+  void maintain();
+  // Renews the markers if a tick has passed. Long transfers call it, as they keep the lane busy.
+  void keep_markers();
+  void close();
+
+ private:
+  void clean_up();
+
+  const Settings settings_;
+  credentials::Credential who_;
+  ClientPtr client_;
+  std::optional<Error> down_;
+  Markers markers_;
+  std::atomic<uint64_t> ticks_{0};
+  uint64_t renewed_at_ = 0, used_at_ = 0;
+  std::mutex mutex_;  // for the next
+  std::vector<std::function<void(Connection&)>> clean_ups_;
+};
+
+using ConnectionPtr = std::shared_ptr<Connection>;
+
+}  // namespace drom::sftp

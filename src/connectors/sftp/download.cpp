@@ -1,0 +1,169 @@
+#include <algorithm>
+#include <deque>
+
+#include "connectors/sftp/transfer.hpp"
+
+namespace drom::sftp {
+namespace {
+
+constexpr uint64_t kDownloadBlockBytes = 256U << 10U;
+constexpr size_t kBlocksAheadMin = 2, kBlocksAheadMax = 12;
+constexpr uint32_t kReadBytesMin = 4096;
+
+class Download final : public file::Input {
+ public:
+  Download(ConnectionPtr connection, std::string path)
+      : connection_(std::move(connection)), path_(std::move(path)) {}
+  ~Download() override {
+    if (!file_.client) return;
+    connection_->clean_up_later([file = std::move(file_)](Connection&) mutable { file.close(); });
+  }
+
+  Result<void> begin() {
+    const Result<file::FileInfo> now = open();
+    if (!now) return failed_to("read", path_, now.error());
+    info_ = *now;
+    return {};
+  }
+
+  const file::FileInfo& info() const override { return info_; }
+  bool unchanged() override { return unchanged_; }
+
+  Result<std::string> read(uint64_t offset) override {
+    connection_->keep_markers();
+    if (offset >= end_) return std::string();
+    Result<std::string> bytes = read_once(offset);
+    if (!bytes && file_.client && file_.client->broken()) {
+      file_.close();
+      bytes = read_once(offset);
+    }
+    return bytes ? std::move(bytes) : failed_to("read", path_, bytes.error());
+  }
+
+ private:
+  struct Block {
+    uint64_t offset = 0, end = 0;
+    std::vector<std::pair<uint32_t, uint32_t>> reads{};  // the id and the length of each
+    uint32_t stat = 0;                                   // the id of the request after them
+  };
+  struct Handle {
+    ClientPtr client;  // null: closed
+    std::string name;
+    std::deque<Block> ahead;
+
+    void drop_ahead() {
+      for (const Block& block : std::exchange(ahead, {})) {
+        for (const auto& [id, length] : block.reads) client->forget(id);
+        client->forget(block.stat);
+      }
+    }
+    void close() {
+      drop_ahead();
+      client->forget(client->send(Request(Type::close, name)));
+      client.reset();
+    }
+  };
+
+  Result<file::FileInfo> open() {
+    ClientPtr client;
+    Result<Reply> reply = connection_->ask(Request(Type::open, path_).u32(kRead).attributes({}),
+                                           Type::handle, &client);
+    if (!reply) return reply.error();
+    file_ = {client, std::string(reply->text()), {}};
+    read_bytes_ = client->read_bytes();
+    // Some servers know the attributes only by the path, and fail or give the size 0 by handle.
+    reply = client->call(Request(Type::fstat, file_.name), Type::attributes);
+    const file::FileInfo by_handle = reply ? reply->attributes().info(path_) : file::FileInfo();
+    stats_handle_ = by_handle.size > 0;
+    if (stats_handle_) return by_handle;
+    reply = client->call(Request(Type::stat, path_), Type::attributes);
+    if (!reply) return reply.error();
+    return reply->attributes().info(path_);
+  }
+
+  // The last block also asks for what lies behind the size, to learn that the file ends there.
+  void request(uint64_t offset) {
+    const uint64_t size = std::max(offset, static_cast<uint64_t>(info_.size));
+    const uint64_t reads = std::max<uint64_t>(1, kDownloadBlockBytes / read_bytes_);
+    Block block{offset, offset};
+    while (block.end <= size && (block.reads.size() < reads || block.end == size)) {
+      const auto length = static_cast<uint32_t>(
+          block.end == size ? read_bytes_ : std::min<uint64_t>(read_bytes_, size - block.end));
+      block.reads.emplace_back(
+          file_.client->send(Request(Type::read, file_.name).u64(block.end).u32(length)), length);
+      block.end += length;
+    }
+    if (stats_handle_) block.stat = file_.client->send(Request(Type::fstat, file_.name));
+    file_.ahead.push_back(std::move(block));
+  }
+
+  Result<std::string> read_once(uint64_t offset) {
+    if (!file_.client) {
+      const Result<file::FileInfo> now = open();
+      if (!now) return now.error();
+      unchanged_ = unchanged_ && now->written_like(info_);
+    }
+    std::deque<Block>& ahead = file_.ahead;
+    if (ahead.empty() || ahead.front().offset != offset) {
+      file_.drop_ahead();
+      blocks_in_a_row_ = 0;
+      request(offset);
+    }
+    const size_t wanted = std::min(kBlocksAheadMax, kBlocksAheadMin + blocks_in_a_row_++ / 2);
+    while (ahead.size() < wanted && std::cmp_less(ahead.back().end, info_.size))
+      request(ahead.back().end);
+    Result<std::string> bytes = receive(ahead.front());
+    if (bytes && offset + bytes->size() >= end_) {
+      file_.close();  // servers on Windows do not move or delete an open file
+    } else if (bytes && offset + bytes->size() == ahead.front().end) {
+      ahead.pop_front();
+    } else {
+      file_.drop_ahead();
+    }
+    return bytes;
+  }
+
+  // Up to the first read that is short.
+  Result<std::string> receive(const Block& block) {
+    Client& client = *file_.client;
+    std::string out;
+    for (const auto& [id, length] : block.reads) {
+      Result<Reply> reply = client.receive(id, Type::data);
+      if (!reply && reply.error().type != "EOF") return reply.error();
+      const std::string_view bytes = reply ? reply->text() : "";
+      if (reply && (reply->damaged() || bytes.size() > length)) return client.malformed();
+      out += bytes;
+      if (bytes.empty()) end_ = block.offset + out.size();
+      if (bytes.size() == length) continue;
+      read_bytes_ = std::max(kReadBytesMin, static_cast<uint32_t>(bytes.size()));
+      break;
+    }
+    unchanged_ = unchanged_ && std::cmp_less_equal(block.offset + out.size(), info_.size);
+    if (block.stat == 0) return out;
+    Result<Reply> now = client.receive(block.stat, Type::attributes);
+    if (!now) return now.error();
+    unchanged_ = unchanged_ && now->attributes().info("").written_like(info_);
+    return out;
+  }
+
+  ConnectionPtr connection_;
+  std::string path_;
+  file::FileInfo info_;
+  Handle file_;
+  uint64_t end_ = UINT64_MAX;  // where the server has said that the file ends
+  uint32_t read_bytes_ = 0;
+  size_t blocks_in_a_row_ = 0;
+  bool stats_handle_ = true;
+  bool unchanged_ = true;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<file::Input>> download(ConnectionPtr connection, std::string path) {
+  auto out = std::make_shared<Download>(std::move(connection), std::move(path));
+  const Result<void> begun = out->begin();
+  if (!begun) return begun.error();
+  return std::shared_ptr<file::Input>(std::move(out));
+}
+
+}  // namespace drom::sftp

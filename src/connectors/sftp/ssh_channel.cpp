@@ -1,0 +1,237 @@
+#include "connectors/sftp/ssh_channel.hpp"
+
+#include <fcntl.h>
+#include <libssh/libssh.h>
+#include <sys/mman.h>
+
+#include <algorithm>
+#include <climits>
+
+#include "base/utf8.hpp"
+#include "rt/files/posix.hpp"
+
+namespace drom::sftp {
+namespace {
+
+// The same as libssh offers, but those first that a processor computes in hardware.
+constexpr const char* kCiphers =
+    "aes128-gcm@openssh.com,aes256-gcm@openssh.com,chacha20-poly1305@openssh.com,aes128-ctr,"
+    "aes192-ctr,aes256-ctr";
+constexpr const char* kNoFile = "/dev/null";
+constexpr int kPromptRoundsMax = 4;
+
+void set_timeout(ssh_session session, milliseconds timeout) {
+  const long seconds = timeout.count() / 1000;
+  const long microseconds = timeout.count() % 1000 * 1000;
+  ssh_options_set(session, SSH_OPTIONS_TIMEOUT, &seconds);
+  ssh_options_set(session, SSH_OPTIONS_TIMEOUT_USEC, &microseconds);
+}
+
+// It can quote the server.
+std::string last_error(ssh_session session) {
+  std::string out = valid_utf8(utf8_prefix(ssh_get_error(session), 400));
+  std::ranges::replace_if(out, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
+  return out;
+}
+
+std::string fingerprint_of(ssh_session session) {
+  ssh_key key = nullptr;
+  unsigned char* hash = nullptr;
+  size_t length = 0;
+  std::string out;
+  if (ssh_get_server_publickey(session, &key) == SSH_OK &&
+      ssh_get_publickey_hash(key, SSH_PUBLICKEY_HASH_SHA256, &hash, &length) == SSH_OK) {
+    char* const text = ssh_get_fingerprint_hash(SSH_PUBLICKEY_HASH_SHA256, hash, length);
+    if (text) out = text;
+    ssh_string_free_char(text);
+  }
+  ssh_clean_pubkey_hash(&hash);
+  ssh_key_free(key);
+  return out;
+}
+
+// Without it OpenSSL asks for a missing passphrase on the terminal.
+int ask_nobody(const char*, char*, size_t, int, int, void*) { return SSH_ERROR; }
+
+}  // namespace
+
+std::string Settings::address() const {
+  const bool ipv6 = host.find(':') != std::string::npos;
+  return (ipv6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
+}
+
+SshChannel::SshChannel(Settings settings) : settings_(std::move(settings)), session_(ssh_new()) {
+  DROM_ASSERT(session_);
+}
+
+SshChannel::~SshChannel() {
+  ssh_set_blocking(session_, 0);
+  ssh_disconnect(session_);  // frees the channel
+  ssh_free(session_);
+}
+
+Result<std::unique_ptr<SshChannel>> SshChannel::open(const Settings& settings,
+                                                     const credentials::Credential& who) {
+  std::unique_ptr<SshChannel> out(new SshChannel(settings));
+  Result<void> done = out->connect(who.user);
+  if (done) done = out->log_in(who);
+  if (done) done = out->start_subsystem();
+  if (!done) return done.error();
+  set_timeout(out->session_, settings.timeout);
+  return out;
+}
+
+Result<void> SshChannel::connect(const std::string& user) {
+  const Settings& s = settings_;
+  std::string known_hosts = s.known_hosts_file.empty() ? kNoFile : s.known_hosts_file;
+  file::Fd text;  // libssh reads host keys only from a file
+  if (!s.known_hosts_text.empty()) {
+    text = file::Fd(::memfd_create("known_hosts", MFD_CLOEXEC));
+    Result<void> written = file::write_all(text.get(), s.known_hosts_text + "\n", "knownHosts");
+    if (!written) return written;
+    known_hosts = "/proc/self/fd/" + std::to_string(text.get());
+  }
+  const bool no = false;  // ~/.ssh/config could redirect the connection, or start a program
+  const int yes = 1;
+  const unsigned port = s.port;
+  ssh_options_set(session_, SSH_OPTIONS_PROCESS_CONFIG, &no);
+  ssh_options_set(session_, SSH_OPTIONS_NODELAY, &yes);
+  ssh_options_set(session_, SSH_OPTIONS_PORT, &port);
+  set_timeout(session_, s.connect_timeout);
+  const std::string ciphers = s.ciphers.empty() ? kCiphers : s.ciphers;
+  const std::pair<ssh_options_e, std::string> texts[] = {
+      {SSH_OPTIONS_HOST, s.host},
+      {SSH_OPTIONS_USER, user},
+      {SSH_OPTIONS_KNOWNHOSTS, known_hosts},
+      {SSH_OPTIONS_GLOBAL_KNOWNHOSTS, kNoFile},
+      {SSH_OPTIONS_CIPHERS_C_S, ciphers},
+      {SSH_OPTIONS_CIPHERS_S_C, ciphers},
+      {SSH_OPTIONS_KEY_EXCHANGE, s.key_exchanges},
+      {SSH_OPTIONS_HOSTKEYS, s.host_key_types},
+      {SSH_OPTIONS_PUBLICKEY_ACCEPTED_TYPES, s.user_key_types},
+      {SSH_OPTIONS_BINDADDR, s.bind_address},
+      {SSH_OPTIONS_COMPRESSION, s.compresses ? "yes" : ""}};
+  for (const auto& [option, value] : texts)
+    if (!value.empty() && ssh_options_set(session_, option, value.c_str()) != SSH_OK)
+      return Error(ErrorKind::denied,
+                   "libssh refuses an option for " + s.address() + ": " + last_error(session_),
+                   "check the host, and write the names of algorithms as `ssh -Q` lists them");
+  if (ssh_connect(session_) != SSH_OK)
+    return Error(ErrorKind::not_connected,
+                 "cannot connect to " + s.address() + ": " + last_error(session_));
+  ::fcntl(ssh_get_fd(session_), F_SETFD, FD_CLOEXEC);
+  if (!s.verifies_host) return {};
+  return verify_host(text || s.known_hosts_file.empty() ? "knownHosts"
+                                                        : "'" + s.known_hosts_file + "'");
+}
+
+Result<void> SshChannel::verify_host(const std::string& known_hosts) const {
+  const ssh_known_hosts_e state = ssh_session_is_known_server(session_);
+  if (state == SSH_KNOWN_HOSTS_OK) return {};
+  const bool changed = state == SSH_KNOWN_HOSTS_CHANGED || state == SSH_KNOWN_HOSTS_OTHER;
+  return Error(ErrorKind::denied,
+               "the host key of " + settings_.address() + ", " + fingerprint_of(session_) +
+                   (changed ? ", differs from that in " : ", is not in ") + known_hosts,
+               "have the server's operator confirm this fingerprint, then put the output of "
+               "`ssh-keyscan -p " +
+                   std::to_string(settings_.port) + " " + settings_.host +
+                   "` into knownHostsFile or knownHosts");
+}
+
+// The key is read for each connection, so it can be replaced.
+Result<int> SshChannel::offer_key() {
+  const Settings& s = settings_;
+  const char* const passphrase = s.passphrase.empty() ? nullptr : s.passphrase.c_str();
+  ssh_key key = nullptr;
+  const int read =
+      s.key_text.empty()
+          ? ssh_pki_import_privkey_file(s.key_file.c_str(), passphrase, ask_nobody, nullptr, &key)
+          : ssh_pki_import_privkey_base64(s.key_text.c_str(), passphrase, ask_nobody, nullptr,
+                                          &key);
+  const std::string name =
+      s.key_text.empty() ? "the private key '" + s.key_file + "'" : "privateKey";
+  if (read == SSH_EOF)
+    return Error(ErrorKind::denied, name + " is missing or unreadable", "check privateKeyFile");
+  if (read != SSH_OK)
+    return Error(ErrorKind::denied, name + " cannot be decoded",
+                 "check privateKeyPassphrase; the key must be in the format of OpenSSH or in PEM");
+  const int state = ssh_userauth_publickey(session_, nullptr, key);
+  ssh_key_free(key);
+  return state;
+}
+
+// Servers with PAM ask for the password in a dialogue.
+int SshChannel::answer_prompts(const std::string& password) {
+  int state = ssh_userauth_kbdint(session_, nullptr, nullptr);
+  for (int round = 0; state == SSH_AUTH_INFO && round < kPromptRoundsMax; ++round) {
+    const int prompts = ssh_userauth_kbdint_getnprompts(session_);
+    if (prompts > 1) break;
+    if (prompts == 1) ssh_userauth_kbdint_setanswer(session_, 0, password.c_str());
+    state = ssh_userauth_kbdint(session_, nullptr, nullptr);
+  }
+  return state;
+}
+
+// A server can want both the key and the password, in either order.
+Result<void> SshChannel::log_in(const credentials::Credential& who) {
+  bool has_key = !settings_.key_file.empty() || !settings_.key_text.empty();
+  bool has_password = !who.secret.empty();
+  int state = ssh_userauth_none(session_, nullptr);
+  while (state == SSH_AUTH_DENIED || state == SSH_AUTH_PARTIAL) {
+    const auto methods = static_cast<unsigned>(ssh_userauth_list(session_, nullptr));
+    if ((methods & SSH_AUTH_METHOD_PUBLICKEY) != 0 && std::exchange(has_key, false)) {
+      const Result<int> offered = offer_key();
+      if (!offered) return offered.error();
+      state = *offered;
+    } else if ((methods & SSH_AUTH_METHOD_PASSWORD) != 0 && std::exchange(has_password, false)) {
+      state = ssh_userauth_password(session_, nullptr, who.secret.c_str());
+    } else if ((methods & SSH_AUTH_METHOD_INTERACTIVE) != 0 && std::exchange(has_password, false)) {
+      state = answer_prompts(who.secret);
+    } else {
+      break;
+    }
+  }
+  if (state == SSH_AUTH_SUCCESS) return {};
+  if (state == SSH_AUTH_ERROR || state == SSH_AUTH_AGAIN)
+    return Error(ErrorKind::not_connected,
+                 "the login at " + settings_.address() + " broke off: " + last_error(session_));
+  return Error(ErrorKind::denied, settings_.address() + " refuses the login of '" + who.user + "'",
+               "check username, and password or privateKeyFile");
+}
+
+Result<void> SshChannel::start_subsystem() {
+  channel_ = ssh_channel_new(session_);
+  if (channel_ && ssh_channel_open_session(channel_) == SSH_OK &&
+      ssh_channel_request_subsystem(channel_, "sftp") == SSH_OK)
+    return {};
+  return Error(ErrorKind::not_connected,
+               settings_.address() + " does not start SFTP: " + last_error(session_),
+               "the server needs the subsystem sftp for this user");
+}
+
+Error SshChannel::lost(bool silent) const {
+  if (!silent)
+    return {ErrorKind::not_connected, "the connection to " + settings_.address() + " is lost"};
+  return {ErrorKind::not_connected, settings_.address() + " does not answer",
+          "raise soTimeout if the server is only slow"};
+}
+
+Result<void> SshChannel::write(std::string_view bytes) {
+  const int written =
+      ssh_channel_write(channel_, bytes.data(), static_cast<uint32_t>(bytes.size()));
+  return std::cmp_equal(written, bytes.size()) ? Result<void>() : lost(written != SSH_ERROR);
+}
+
+Result<void> SshChannel::read(char* into, size_t bytes, milliseconds timeout) {
+  const auto timeout_ms = static_cast<int>(std::min<int64_t>(timeout.count(), INT_MAX));
+  while (bytes > 0) {
+    const int got =
+        ssh_channel_read_timeout(channel_, into, static_cast<uint32_t>(bytes), 0, timeout_ms);
+    if (got <= 0) return lost(got != SSH_ERROR && ssh_channel_is_eof(channel_) == 0);
+    into += got;
+    bytes -= static_cast<size_t>(got);
+  }
+  return {};
+}
+
+}  // namespace drom::sftp

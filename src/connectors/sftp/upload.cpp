@@ -1,0 +1,146 @@
+#include <algorithm>
+#include <cerrno>
+#include <deque>
+
+#include "base/text.hpp"
+#include "connectors/sftp/transfer.hpp"
+
+namespace drom::sftp {
+namespace {
+
+constexpr size_t kUnconfirmedBytesMax = 4U << 20U;
+constexpr int kFinishPatience = 10;  // a server can store the whole file before it answers
+constexpr const char* kSync = "fsync@openssh.com";
+
+class Upload final : public file::Output {
+ public:
+  Upload(ConnectionPtr connection, std::string path, std::string shown)
+      : connection_(std::move(connection)), path_(std::move(path)), shown_(std::move(shown)) {}
+  ~Upload() override {
+    if (!handle_ && !temporary_) return;
+    connection_->clean_up_later([client = client_, handle = handle_, ids = unconfirmed_,
+                                 path = temporary_ ? path_ : ""](Connection& connection) {
+      for (const uint32_t id : ids) client->forget(id);
+      if (handle) client->forget(client->send(Request(Type::close, *handle)));
+      if (!path.empty()) (void)connection.remove(path);  // else it stays as a leftover
+    });
+  }
+
+  // With kExclusive the file is temporary.
+  Result<void> begin(uint32_t flags, uint64_t offset) {
+    Result<ClientPtr> client = connection_->client();
+    if (!client) return client.error();
+    client_ = std::move(*client);
+    Result<Reply> opened = client_->call(
+        Request(Type::open, path_).u32(kWrite | kCreate | flags).attributes({}), Type::handle);
+    temporary_ = (flags & kExclusive) != 0 && (opened || client_->broken());
+    if (!opened) return failed_to("write", shown_, opened.error());
+    handle_ = opened->text();
+    offset_ = offset;
+    return {};
+  }
+
+  Result<void> write(std::string_view bytes) override {
+    while (!bytes.empty()) {
+      connection_->keep_markers();
+      const std::string_view part = bytes.substr(0, client_->write_bytes());
+      Request request(Type::write, *handle_);
+      request.u64(offset_).text(part);
+      unconfirmed_.push_back(client_->send(std::move(request)));
+      offset_ += part.size();
+      bytes.remove_prefix(part.size());
+      Result<void> confirmed = confirm(kUnconfirmedBytesMax / client_->write_bytes());
+      if (!confirmed) return confirmed;
+    }
+    return {};
+  }
+
+  Result<void> finish(const file::Finishing& how) override {
+    Result<void> done = confirm(0);
+    if (done) done = set_attributes(how);
+    if (!done) return done;
+    if (how.sync && client_->has_extension(kSync)) {
+      const Result<Reply> synced =
+          client_->receive(client_->send(Request(Type::extended, kSync).text(*handle_)),
+                           Type::status, kFinishPatience);
+      const bool offered = synced || !is_among(synced.error().type, {"ENOTSUP", "EACCES"});
+      if (!synced && offered) return failed_to("sync", shown_, synced.error());
+    }
+    const uint32_t id = client_->send(Request(Type::close, *std::exchange(handle_, std::nullopt)));
+    const Result<Reply> closed = client_->receive(id, Type::status, kFinishPatience);
+    if (!closed) return failed_to("write", shown_, closed.error());
+    return temporary_ ? verify() : Result<void>();
+  }
+
+  void keep() override { temporary_ = false; }
+
+ private:
+  Result<void> confirm(size_t left) {
+    while (unconfirmed_.size() > left || (client_->broken() && !unconfirmed_.empty())) {
+      const Result<Reply> reply = client_->receive(unconfirmed_.front());
+      unconfirmed_.pop_front();
+      if (!reply) return failed_to("write", shown_, reply.error());
+    }
+    return {};
+  }
+
+  // Only on request: servers in front of an object store refuse it.
+  Result<void> set_attributes(const file::Finishing& how) {
+    Attributes wanted{.mode = how.mode};
+    if (how.modified) {
+      const auto second = std::chrono::floor<std::chrono::seconds>(*how.modified);
+      wanted.modified = static_cast<uint32_t>(
+          std::clamp<int64_t>(second.time_since_epoch().count(), 0, UINT32_MAX));
+    }
+    if (!wanted.mode && !wanted.modified) return {};
+    const Result<Reply> set = client_->call(Request(Type::fsetstat, *handle_).attributes(wanted));
+    return set ? Result<void>() : failed_to("set the mode or time of", shown_, set.error());
+  }
+
+  // A second writer with the same tempFileName takes the name away, and its part must not appear.
+  Result<void> verify() {
+    const Result<std::optional<Attributes>> now = connection_->attributes_of(path_);
+    if (!now) return now.error().retryable() ? now.error() : Result<void>();
+    if (*now && (*now)->size.value_or(offset_) == offset_) return {};
+    temporary_ = false;
+    return Error(
+        ErrorKind::transient,
+        "cannot write '" + shown_ + "': another program has taken or changed '" + path_ + "'",
+        "choose a tempFileName that other writers and the receiver leave alone");
+  }
+
+  ConnectionPtr connection_;
+  std::string path_, shown_;
+  ClientPtr client_;
+  std::optional<std::string> handle_;
+  uint64_t offset_ = 0;
+  std::deque<uint32_t> unconfirmed_;
+  bool temporary_ = false;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<file::Output>> upload(ConnectionPtr connection, std::string path,
+                                             std::string shown) {
+  auto out = std::make_unique<Upload>(connection, path, std::move(shown));
+  Result<void> begun = out->begin(kExclusive, 0);
+  if (!begun && begun.error().type == "EIO" && connection->remove(path))
+    begun = out->begin(kExclusive, 0);
+  if (!begun) return begun.error();
+  return std::unique_ptr<file::Output>(std::move(out));
+}
+
+Result<void> write_in_place(ConnectionPtr connection, const std::string& path, uint32_t flags,
+                            std::string_view bytes, const file::Finishing& how) {
+  const Result<std::optional<Attributes>> old = connection->attributes_of(path);
+  if (!old && (flags == kAppend || old.error().retryable())) return old.error();
+  const Attributes before = old ? old->value_or(Attributes()) : Attributes();
+  if (!before.is_file()) return file::io_error(before.is_link() ? ELOOP : EISDIR, "write", path);
+  Upload file(std::move(connection), path, path);
+  // Not all servers obey kAppend.
+  Result<void> done = file.begin(flags, flags == kAppend ? before.size.value_or(0) : 0);
+  if (done) done = file.write(bytes);
+  return done ? file.finish(how) : done;
+}
+
+}  // namespace drom::sftp

@@ -1,0 +1,339 @@
+#include "files/claim.hpp"
+
+#include <cerrno>
+#include <climits>
+
+#include "base/text.hpp"
+#include "base/utf8.hpp"
+#include "files/scan.hpp"
+#include "files/streamed_file.hpp"
+#include "rt/loadable_stream.hpp"
+
+namespace drom::file {
+namespace {
+
+Spot named(const Spot& neighbour, std::string_view base) {
+  return {neighbour.directory, joined(folder_of(neighbour.name), base)};
+}
+
+Spot beside(const Spot& file, std::string_view suffix) {
+  return {file.directory, file.name + std::string(suffix)};
+}
+
+Result<void> move_spot(const Spot& from, const Spot& to, Existing existing) {
+  return from.directory->move(from.name, *to.directory, to.name, existing);
+}
+
+// Shortens `stem` as far as the file system requires.
+std::string fitted(std::string_view stem, const std::string& end) {
+  return std::string(utf8_prefix(stem, NAME_MAX - end.size())) + end;
+}
+
+// Null: another consumer has the file. All processes must find the same name, so the hash is a
+// fixed one.
+Result<std::shared_ptr<Marker>> mark(const Spot& file) {
+  const std::string_view base = base_of(file.name);
+  const std::string suffix(kMarkerSuffix);
+  const Spot marker = base.size() + suffix.size() <= NAME_MAX
+                          ? beside(file, suffix)
+                          : named(file, fitted(base, "." + std::to_string(fnv1a(base)) + suffix));
+  return file.directory->lock(marker.name, file.name);
+}
+
+std::optional<FileInfo> info_at(const Spot& file) {
+  Result<std::optional<FileInfo>> info = file.directory->look(file.name);
+  return info ? std::move(*info) : std::nullopt;
+}
+
+// Never replaces a file: if `to` is taken, a.csv becomes a.20240131T120000Z.csv, by the time of
+// the file. Returns the base name that the file has got.
+Result<std::string> move_keeping_both(const Spot& from, const Spot& to) {
+  constexpr size_t kExtensionMax = 32;
+  Result<void> moved = move_spot(from, to, Existing::refuse);
+  const std::string wanted(base_of(to.name));
+  std::string base = wanted;
+  for (int round = 1; !moved && moved.error().type == "EEXIST"; ++round) {
+    const milliseconds modified(info_at(from).value_or(FileInfo()).modified_ms);
+    std::string stamp = to_iso8601(WallTime(std::chrono::floor<std::chrono::seconds>(modified)));
+    std::erase_if(stamp, [](char c) { return c == '-' || c == ':'; });
+    stamp = "." + stamp.substr(0, stamp.find_first_of(".Z")) + "Z";
+    if (round > 1) stamp += "-" + std::to_string(round);
+    std::string_view stem = without_extension(wanted);
+    if (wanted.size() - stem.size() > kExtensionMax) stem = wanted;
+    base = fitted(stem, stamp + wanted.substr(stem.size()));
+    moved = move_spot(from, named(to, base), Existing::refuse);
+  }
+  if (!moved) return moved.error();
+  return base;
+}
+
+size_t digest_of(std::string_view content) { return std::hash<std::string_view>()(content); }
+
+// Size and time can be equal for another content (cp -p, rsync), and some network file systems
+// change the inode of a file that stays the same. Then the content decides.
+bool is_version(const Spot& file, const FileInfo& now, const Version& read) {
+  if (now.size != read.info.size) return false;
+  const bool same_inode = now.inode == read.info.inode && now.written_like(read.info);
+  const bool untouched = same_inode && now.touched_ns == read.info.touched_ns && !read.young;
+  if (!read.digest || untouched) return same_inode;
+  const Result<std::string> content =
+      file.directory->read(file.name, static_cast<size_t>(now.size));
+  return content ? digest_of(*content) == *read.digest : same_inode;
+}
+
+// Some writers keep the file open under another name or lock renames; if we can rename it, they are
+// done with it.
+Result<void> probe_rename(const Spot& file) {
+  const Spot aside = beside(file, kProbeSuffix);
+  Result<void> moved = move_spot(file, aside, Existing::refuse);
+  if (!moved) return moved.error().type == "ENAMETOOLONG" ? Result<void>() : moved;
+  const Result<std::string> back = move_keeping_both(aside, file);
+  return back ? Result<void>() : back.error();
+}
+
+// Returns where the file is afterwards.
+Result<Spot> relocate(const Spot& from, const Spot& to) {
+  const Result<void> reached = to.directory->reach(to.name, FolderRules{});
+  if (!reached) return reached.error();
+  const Result<std::string> base = move_keeping_both(from, to);
+  if (!base) return base.error();
+  return named(to, *base);
+}
+
+Claimed failure(Error error, const std::shared_ptr<Marker>& marker) {
+  Claimed out;
+  // Not an error if another process has taken the file meanwhile.
+  if (error.type != "ENOENT") {
+    out.state = Claimed::State::failed;
+    out.error = std::move(error);
+  }
+  if (marker) {
+    const Result<void> released = marker->release();
+    if (!released && !out.error) out.error = released.error();
+  }
+  return out;
+}
+
+Claimed with_content(Claimed out, std::string bytes, const std::string& charset) {
+  out.content = read_body(std::move(bytes), charset);
+  out.state = out.content.error ? Claimed::State::unreadable : Claimed::State::ready;
+  if (!out.content.error) return out;
+  out.error = std::move(out.content.error);
+  out.error->what = "'" + out.at.name + "': " + out.error->what;
+  out.error->hint = "name the right charset, or leave it out to take the bytes as they are";
+  return out;
+}
+
+// ENOENT makes the caller skip the file without a warning.
+Error not_ready(const Spot& file) { return io_error(ENOENT, "read", file.name); }
+
+std::optional<FileInfo> done_file_of(const Spot& file, const std::string& name) {
+  return name.empty() ? std::nullopt : info_at(named(file, name));
+}
+
+Result<Claimed> read_claimed(Claimed out, const ClaimJob& job) {
+  const Spot file = out.at;
+  if (job.streams && std::cmp_greater(out.info.size, std::min(job.body_max, kStreamedFromBytes))) {
+    // read() reports why a file cannot be opened.
+    if (Result<std::shared_ptr<Input>> opened = file.directory->open(file.name)) {
+      if (job.charset.empty()) out.content.guessed = guess_charset(**opened, job.guess_bytes_max);
+      out.version.info = (*opened)->info();
+      out.opened = std::move(*opened);
+      out.state = Claimed::State::ready;
+      return out;
+    }
+  }
+  const std::optional<FileInfo> before = job.move_first ? info_at(file) : out.info;
+  Result<std::string> body = file.directory->read(file.name, job.body_max);
+  if (!body && body.error().kind != ErrorKind::data) return body.error();
+  const std::optional<FileInfo> after = info_at(file);
+  if (!before || !after || !after->written_like(*before)) return not_ready(file);
+  out.version.info = *before;
+  out.version.young = before->modified_ms >= job.young_from_ms;
+  if (!body) {
+    out.state = Claimed::State::unreadable;
+    out.error = body.error();
+    return out;
+  }
+  out.version.digest = digest_of(*body);
+  return with_content(std::move(out), std::move(*body), job.charset);
+}
+
+}  // namespace
+
+Claimed claim(const ClaimJob& job) {
+  const Spot& file = job.at;
+  std::shared_ptr<Marker> marker;
+  if (job.marks) {
+    Result<std::shared_ptr<Marker>> acquired = mark(file);
+    if (!acquired) return failure(acquired.error(), nullptr);
+    if (!*acquired) return Claimed();
+    marker = std::move(*acquired);
+  }
+  // Another consumer may have handled and removed it between our scan and our lock.
+  Result<std::optional<FileInfo>> info = file.directory->look(file.name);
+  if (!info) return failure(info.error(), marker);
+  if (!*info || (job.expected && !job.expected->written_like(**info)))
+    return failure(not_ready(file), marker);
+  if (job.lock == ReadLock::rename) {
+    const Result<void> probed = probe_rename(file);
+    if (!probed) return failure(probed.error(), marker);
+  }
+  Claimed out;
+  out.at = job.at;
+  out.info = **info;
+  out.info.name = job.at.name;
+  out.marker = marker;
+  out.done_file = done_file_of(file, job.done_file);
+  if (job.move_first && *job.move_first != job.at) {
+    Result<Spot> moved = relocate(job.at, *job.move_first);
+    if (!moved) return failure(moved.error(), marker);
+    out.at = std::move(*moved);
+  }
+  const Spot at = out.at;
+  Result<Claimed> read = read_claimed(std::move(out), job);
+  if (read) return std::move(*read);
+  if (at != job.at) {
+    const Result<Spot> back = relocate(at, job.at);
+    if (!back) return failure(back.error(), marker);
+  }
+  return failure(read.error(), marker);
+}
+
+namespace {
+
+Result<void> act(const FinishJob& job, const Spot& file, Finished& out) {
+  if (job.action == FinishJob::Action::remove) return file.directory->remove(file.name);
+  if (job.replace) return move_spot(file, job.target, Existing::replace);
+  const Result<std::string> base = move_keeping_both(file, job.target);
+  if (!base) return base.error();
+  if (*base != base_of(job.target.name)) out.renamed = *base;
+  return {};
+}
+
+// A sender can replace the file between the check and the action. So the file first gets a name
+// that no sender uses, and is checked again. recover() undoes that after a crash.
+Result<void> put_away(const FinishJob& job, const Spot& file, const FileInfo& checked,
+                      Finished& out) {
+  if (job.action == FinishJob::Action::move) {
+    Result<void> reached = job.target.directory->reach(job.target.name, FolderRules{});
+    if (!reached) return reached;
+  }
+  const Spot aside = beside(file, kProbeSuffix);
+  if (!job.as_read || job.at != job.origin || !move_spot(file, aside, Existing::refuse))
+    return act(job, file, out);
+  const std::optional<FileInfo> now = info_at(aside);
+  out.changed = now && !(now->inode == checked.inode && now->written_like(checked)) &&
+                !is_version(aside, *now, *job.as_read);
+  Result<void> done = out.changed ? Result<void>() : act(job, aside, out);
+  if (done && !out.changed) return done;
+  const Result<std::string> back = move_keeping_both(aside, file);
+  if (!back) return back.error();
+  if (*back != base_of(file.name)) out.renamed = *back;
+  return done;
+}
+
+Result<Finished> finish_file(const FinishJob& job) {
+  Finished out;
+  const Result<std::optional<FileInfo>> now = job.at.directory->look(job.at.name);
+  if (!now) return now.error();
+  if (!*now) return out;
+  out.changed = job.as_read && !is_version(job.at, **now, *job.as_read);
+  if (!out.changed && job.action != FinishJob::Action::keep) {
+    const Result<void> done = put_away(job, job.at, **now, out);
+    if (!done) return done.error();
+  } else if (job.at != job.origin) {
+    const Result<Spot> back = relocate(job.at, job.origin);
+    if (!back) return back.error();
+    if (*back != job.origin) out.renamed = base_of(back->name);
+  }
+  return out;
+}
+
+// A done file that was written again belongs to the next delivery, if there is one.
+Result<void> remove_done_file(const FinishJob& job) {
+  const std::optional<FileInfo> now = done_file_of(job.origin, job.done_file);
+  const bool renewed =
+      now && job.done_as_read &&
+      (now->touched_ns != job.done_as_read->touched_ns || now->inode != job.done_as_read->inode);
+  if (renewed && info_at(job.origin)) return {};
+  return job.origin.directory->remove(named(job.origin, job.done_file).name);
+}
+
+}  // namespace
+
+Result<Finished> finish(const FinishJob& job) {
+  Result<Finished> out = finish_file(job);
+  if (!out) return out;  // keep the marker, so that no consumer takes the file
+  Result<void> done = job.done_file.empty() ? Result<void>() : remove_done_file(job);
+  if (job.marker) {
+    const Result<void> released = job.marker->release();
+    if (done && !released) done = released;
+  }
+  return done ? out : done.error();
+}
+
+namespace {
+
+class Recoverer {
+ public:
+  Recoverer(const FolderPtr& directory, const Recovery& rules)
+      : directory_(directory), rules_(rules) {}
+
+  Result<void> folder(const std::string& name, int depth) {
+    Result<Listing> listing = directory_->list(name);
+    if (!listing) return listing.error();
+    for (const FileInfo& file : listing->files) {
+      if (rules_.orphan_markers && file.name.ends_with(kMarkerSuffix))
+        directory_->drop_orphan(joined(name, file.name));
+      if (file.name.ends_with(kProbeSuffix)) undo_probe(joined(name, file.name));
+    }
+    if (!rules_.pre_move.empty()) bring_back(name);
+    if (!rules_.recursive || depth >= 64) return {};
+    for (const std::string& sub : listing->folders) {
+      if (sub.starts_with('.') && !rules_.hidden_folders) continue;
+      const Result<void> walked = folder(joined(name, sub), depth + 1);
+      if (!walked && walked.error().retryable()) return walked;
+    }
+    return {};
+  }
+  size_t returned() const { return returned_; }
+
+ private:
+  void undo_probe(const std::string& name) {
+    const Spot aside{directory_, name};
+    const Spot file{directory_, name.substr(0, name.size() - kProbeSuffix.size())};
+    if (rules_.marks) return restore_unless_marked(aside, file);
+    if (move_keeping_both(aside, file)) ++returned_;
+  }
+  // The marker is at the original path: while a live process holds it, the file stays aside.
+  void bring_back(const std::string& folder) {
+    const std::string aside = joined(folder, rules_.pre_move);
+    Result<Listing> listing = directory_->list(aside);
+    if (!listing) return;  // nothing has been moved yet
+    for (const FileInfo& file : listing->files)
+      restore_unless_marked({directory_, joined(aside, file.name)},
+                            {directory_, joined(folder, file.name)});
+  }
+  void restore_unless_marked(const Spot& from, const Spot& to) {
+    const Result<std::shared_ptr<Marker>> marker = mark(to);
+    if (!marker || !*marker) return;
+    if (move_keeping_both(from, to)) ++returned_;
+    (void)(*marker)->release();
+  }
+
+  const FolderPtr& directory_;
+  const Recovery& rules_;
+  size_t returned_ = 0;
+};
+
+}  // namespace
+
+Result<size_t> recover(const FolderPtr& directory, const Recovery& recovery) {
+  Recoverer recoverer(directory, recovery);
+  const Result<void> walked = recoverer.folder("", 1);
+  if (!walked) return walked.error();
+  return recoverer.returned();
+}
+
+}  // namespace drom::file

@@ -1,0 +1,97 @@
+// A file is claimed (locked, moved aside, read) before the route runs and finished (moved, deleted,
+// released) afterwards. All calls block: use a worker thread (Lane).
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "files/file_text.hpp"
+#include "files/folder.hpp"
+#include "rt/files/file_name.hpp"
+
+namespace drom::file {
+
+enum class ReadLock : uint8_t { none, changed, marker_file, rename };
+
+// A file location: a directory and a name in it.
+struct Spot {
+  FolderPtr directory;
+  std::string name;
+
+  bool operator==(const Spot&) const = default;
+};
+
+// Identifies the content that the route has got.
+struct Version {
+  FileInfo info;
+  std::optional<size_t> digest;  // of a file that was read into memory
+  bool young = false;            // it can be written again without getting another `info`
+};
+
+struct ClaimJob {
+  std::optional<FileInfo> expected;  // a file that has changed since is left for the next scan
+  std::string done_file;             // beside it; "" is none
+  Spot at;
+  std::optional<Spot> move_first;  // preMove
+  ReadLock lock = ReadLock::marker_file;
+  bool marks = true;  // it holds NAME.camelLock
+  size_t body_max = 0;
+  std::string charset;                    // "": see read_body
+  bool streams = false;                   // a large file is opened, not read
+  uint64_t guess_bytes_max = UINT64_MAX;  // how much of it is searched for its charset
+  int64_t young_from_ms = INT64_MAX;      // see Version
+};
+
+struct Claimed {
+  enum class State : uint8_t {
+    ready,
+    unreadable,  // claimed, but the content cannot be taken: `error` of kind data
+    busy,        // another consumer has it, it is being written, or it is gone
+    failed,      // `error`; nothing was claimed
+  };
+  State state = State::busy;
+  ReadText content;
+  std::shared_ptr<Input> opened;  // replaces the body
+  FileInfo info;                  // as it was when it was read
+  Spot at;                        // where it is now
+  Version version;
+  std::optional<FileInfo> done_file;
+  std::shared_ptr<Marker> marker;
+  std::optional<Error> error;
+};
+
+Claimed claim(const ClaimJob& job);
+
+struct FinishJob {
+  enum class Action : uint8_t { keep, remove, move };  // keep undoes preMove
+  Action action = Action::keep;
+  Spot at;
+  Spot target;            // for move
+  bool replace = true;    // false: the file gets another name if `target` exists
+  std::string done_file;  // to be deleted from the folder of `origin`; "" is none
+  std::optional<FileInfo> done_as_read;
+  std::optional<Version> as_read;  // a file that differs from it is kept, whatever the action
+  Spot origin;
+  std::shared_ptr<Marker> marker;
+};
+
+struct Finished {
+  bool changed = false;  // the file has content that the route has not seen
+  std::string renamed;   // the name that it got because its own was taken
+};
+Result<Finished> finish(const FinishJob& job);
+
+// Startup recovery: deletes stale markers, and restores files that a killed process had renamed or
+// moved to the adjacent `pre_move` folder.
+struct Recovery {
+  bool recursive = false;
+  bool hidden_folders = false;
+  bool orphan_markers = true;
+  bool marks = false;    // a renamed file is restored only if its marker is free
+  std::string pre_move;  // a plain folder name, or ""
+};
+// Returns the number of restored files.
+Result<size_t> recover(const FolderPtr& directory, const Recovery& recovery);
+
+}  // namespace drom::file

@@ -1,0 +1,471 @@
+#include <deque>
+#include <unordered_map>
+#include <unordered_set>
+
+#include "files/change_watch.hpp"
+#include "files/file_endpoint.hpp"
+#include "files/file_headers.hpp"
+#include "files/file_options.hpp"
+#include "files/in_flight.hpp"
+#include "files/streamed_file.hpp"
+#include "machines/backoff.hpp"
+#include "model/attachment.hpp"
+#include "spi/capabilities.hpp"
+#include "spi/source_failures.hpp"
+
+namespace drom::file {
+namespace {
+
+// Files claimed and read in one worker thread call. Their contents are in memory together.
+constexpr size_t kPollMax = 16;
+// Files that can wait in groups. Each keeps two descriptors open for its lock.
+constexpr size_t kUnsettledMax = 128;
+// Failed files whose pause is remembered; forgetting one only means an earlier retry.
+constexpr size_t kRetriesMax = 10'000;
+// Known files that are passed over before other routes get the thread.
+constexpr size_t kSkipsPerTurn = 4096;
+
+struct Retry {
+  int failures = 0;
+  SteadyTime due{};
+};
+
+// A handled file that could not be moved or deleted. It must not be handled again.
+struct Unfinished {
+  FinishJob job;
+  Retry retry;
+};
+
+class FileConsumer final : public Consumer, public Redelivering {
+ public:
+  FileConsumer(std::shared_ptr<const ConsumerOptions> options, Services services)
+      : options_(std::move(options)),
+        o_(*options_),
+        s_(std::move(services)),
+        schedule_(o_.polling, s_.clock),
+        failures_(s_.clock, s_.rng) {}
+
+  ConsumerTraits traits() const override {
+    return {
+        .poll_max = kPollMax, .unsettled_max = kUnsettledMax, .overtakes = o_.polling.scheduled};
+  }
+  std::string name_of(const Exchange& exchange) const override {
+    const auto file = in_flight_.find(exchange.delivery);
+    if (file == in_flight_.end()) return {};
+    const Value* const modified = file->second.headers.find("CamelFileLastModified");
+    return "the file '" + joined(directory_->path(), file->second.origin.name) + "' (modified at " +
+           (modified ? modified->to_text() : "") + ")";
+  }
+  bool gives_up() const override { return o_.move_failed.has_value(); }
+  async<Result<void>> open() override;
+  async<Result<Batch>> poll(size_t max) override;
+  bool wants(const Exchange&) const override { return !held(); }
+  async<Result<void>> settle(std::vector<Receipt> receipts) override;
+  void stop() override { schedule_.stop(); }
+  async<> close() override {
+    waiting_.clear();
+    schedule_.reset();
+    co_return;
+  }
+
+ private:
+  async<Result<FolderPtr>> open_outside(const Target* target);
+  async<Result<void>> repair();
+  async<Result<Batch>> next_files(size_t max);
+  async<Result<void>> look_around();
+  bool may_take(const FileInfo& file, SteadyTime now);
+  async<Result<bool>> claim_key(InFlight& file);
+  async<> free_key(InFlight& file);
+  Result<std::optional<Spot>> spot_of(const std::optional<Target>& target, const FolderPtr& outside,
+                                      const Spot& file, const Exchange& exchange) const;
+  async<Result<Batch>> take(std::vector<InFlight> files);
+  Exchange deliver(InFlight file, Claimed claimed);
+  FinishJob plan(const InFlight& file, Receipt& receipt, bool given_up) const;
+  async<> settled(InFlight file, Outcome outcome, FinishJob job, Result<Finished> result);
+  void tell(const std::string& name, const Finished& finished) const;
+  async<> finish_leftovers();
+  void note_failure(const std::string& name);
+  Retry next(Retry retry) const;
+  bool held() const { return o_.polling.scheduled && failures_.held(); }
+  bool moves_to_failed(const InFlight& file, const Receipt& receipt);
+  bool last_of_look() const {
+    return waiting_.empty() && in_flight_.size() <= 1 && retries_.empty();
+  }
+  EvalScope scope() const { return EvalScope{s_.env, "", ""}; }
+  void warn(const std::string& text) const { s_.log.warn("file", o_.uri + ": " + text); }
+
+  std::shared_ptr<const ConsumerOptions> options_;  // shared with work on the lane
+  const ConsumerOptions& o_;
+  Services s_;
+  PollSchedule schedule_;
+  SourceFailures failures_;
+  FolderPtr directory_;
+  FolderPtr move_outside_, failed_outside_, pre_outside_;
+  std::deque<FileInfo> waiting_;  // found, not yet taken
+  std::unordered_map<uint64_t, InFlight> in_flight_;
+  std::unordered_set<std::string> busy_;  // names in flight or unfinished
+  std::unordered_map<std::string, Retry> retries_;
+  ChangeWatch changes_;
+  std::vector<Unfinished> unfinished_;
+  SteadyTime next_repair_{};
+  uint64_t deliveries_ = 0;
+  bool told_filter_ = false;
+  bool told_charset_ = false;
+  int64_t found_ = 0;  // in the last scan
+  int64_t taken_ = 0;  // of these
+};
+
+async<Result<FolderPtr>> FileConsumer::open_outside(const Target* target) {
+  if (!target || target->elsewhere().empty()) co_return FolderPtr();
+  std::string path = target->elsewhere();
+  if (!path.starts_with('/')) path = joined(directory_->path(), path);
+  Result<FolderPtr> opened = co_await s_.files->open(std::move(path), FolderRules());
+  co_return opened;
+}
+
+async<Result<void>> FileConsumer::open() {
+  schedule_.open();
+  const FolderRules rules{o_.auto_create};
+  Result<FolderPtr> opened = co_await s_.files->open(o_.path, rules);
+  if (!opened) co_return opened.error();
+  directory_ = std::move(*opened);
+  Result<FolderPtr> move = co_await open_outside(&o_.move);
+  if (!move) co_return move.error();
+  move_outside_ = std::move(*move);
+  Result<FolderPtr> failed = co_await open_outside(o_.move_failed ? &*o_.move_failed : nullptr);
+  if (!failed) co_return failed.error();
+  failed_outside_ = std::move(*failed);
+  Result<FolderPtr> pre = co_await open_outside(o_.pre_move ? &*o_.pre_move : nullptr);
+  if (!pre) co_return pre.error();
+  pre_outside_ = std::move(*pre);
+  // A file that waits to be put away would come back.
+  if (o_.repair_interval > milliseconds(0) && !unfinished_.empty()) co_return Result<void>();
+  co_return co_await repair();
+}
+
+async<Result<void>> FileConsumer::repair() {
+  next_repair_ = s_.clock.steady() + o_.repair_interval;
+  Recovery recovery;
+  recovery.recursive = o_.scan.recursive;
+  recovery.hidden_folders = o_.scan.hidden_folders;
+  recovery.orphan_markers = o_.orphan_markers && o_.marks;
+  recovery.marks = o_.marks && !o_.server.empty();
+  if (o_.pre_move && o_.pre_move->plain()) recovery.pre_move = o_.pre_move->beside();
+  auto work = [directory = directory_, recovery] { return recover(directory, recovery); };
+  Result<size_t> returned = co_await s_.files->lane().call(std::move(work));
+  if (!returned) co_return returned.error();
+  if (*returned > 0)
+    warn(std::to_string(*returned) + " files that an earlier process had not finished come back");
+  co_return Result<void>();
+}
+
+async<Result<Batch>> FileConsumer::poll(size_t max) {
+  Result<Batch> files = co_await next_files(max);
+  if (!files && files.error().kind == ErrorKind::not_connected) co_return files;
+  if (!files) co_return schedule_.failed(std::move(files.error()));
+  if (files->empty() && waiting_.empty()) co_return schedule_.nothing();
+  if (!files->empty()) schedule_.found();
+  co_return files;
+}
+
+async<Result<Batch>> FileConsumer::next_files(size_t max) {
+  if (held()) waiting_.clear();
+  if (waiting_.empty()) {
+    const bool due = co_await schedule_.wait(failures_.paused_until());
+    if (!due) co_return Batch();
+    co_await finish_leftovers();
+    Result<void> looked;
+    if (o_.repair_interval > milliseconds(0) && busy_.empty() && s_.clock.steady() >= next_repair_)
+      looked = co_await repair();
+    if (looked) looked = co_await look_around();
+    if (!looked) co_return looked.error();
+  }
+  std::vector<InFlight> files;
+  max = std::min(max, static_cast<size_t>(found_ - taken_));
+  for (size_t count = 1; !waiting_.empty() && files.size() < max && !schedule_.stopped(); ++count) {
+    InFlight file;
+    file.origin = Spot{directory_, waiting_.front().name};
+    file.info = std::move(waiting_.front());
+    waiting_.pop_front();
+    Result<bool> claimed = co_await claim_key(file);
+    if (!claimed && files.empty()) co_return claimed.error();
+    if (!claimed) break;  // process the claimed files; a later scan finds this one
+    if (*claimed) files.push_back(std::move(file));
+    if (count % kSkipsPerTurn == 0) co_await s_.clock.sleep(milliseconds(0));
+  }
+  if (files.empty()) co_return Batch();
+  Result<Batch> taken = co_await take(std::move(files));
+  co_return taken;
+}
+
+async<Result<void>> FileConsumer::look_around() {
+  std::string only;
+  if (o_.file_name) {
+    const Exchange nothing;
+    Result<Value> name = o_.file_name->evaluate(nothing, scope());
+    if (!name) co_return name.error();
+    Result<std::string> safe = safe_name(name->to_text());
+    if (!safe) co_return safe.error();
+    only = std::move(*safe);
+  }
+  auto job = [directory = directory_, options = options_, only] {
+    Result<Scan> found = scan(*directory, options->scan, only);
+    if (found && found->files.empty() && directory->gone())
+      found = Error(ErrorKind::not_connected, "the directory '" + directory->path() + "' is gone");
+    return found;
+  };
+  Result<Scan> scanned = co_await s_.files->lane().call(std::move(job));
+  if (!scanned) co_return scanned.error();
+  // A forgotten file that is still there would be read again.
+  *o_.remembered = std::max(*o_.remembered, scanned->files.size() + kRememberedFiles);
+  const Result<void> filtered = apply_filters(o_, *directory_, scope(), scanned->files);
+  if (!std::exchange(told_filter_, !filtered) && !filtered) warn(filtered.error().message());
+
+  const SteadyTime now = s_.clock.steady();
+  for (FileInfo& file : scanned->files)
+    if (may_take(file, now)) waiting_.push_back(std::move(file));
+  changes_.end_scan();
+  failures_.arrange(waiting_, [](const FileInfo& file) { return message_number(file.name); });
+  // Files that the idempotent repository knows must not use up the limit.
+  found_ = static_cast<int64_t>(std::min(waiting_.size(), o_.max_messages_per_poll));
+  taken_ = 0;
+  co_return Result<void>();
+}
+
+bool FileConsumer::may_take(const FileInfo& file, SteadyTime now) {
+  const bool still = o_.lock != ReadLock::changed || changes_.stands_still(file, o_, s_.clock);
+  if (!still || busy_.contains(file.name)) return false;
+  const auto retry = retries_.find(file.name);
+  return retry == retries_.end() || now >= retry->second.due;
+}
+
+// True when the file is new to the repository; then its key belongs to `file`.
+async<Result<bool>> FileConsumer::claim_key(InFlight& file) {
+  if (!o_.repository) co_return true;
+  file.key = joined(directory_->path(), file.origin.name);
+  if (o_.keyed_by_version)
+    file.key += "-" + std::to_string(file.info.size) + "-" + std::to_string(file.info.modified_ms);
+  if (o_.idempotent_key) {
+    Exchange probe;
+    probe.message.headers = headers_of(file.info, directory_->path(), o_.path);
+    Result<Value> key = o_.idempotent_key->evaluate(probe, scope());
+    if (!key) co_return key.error();
+    file.key = key->to_text();
+  }
+  file.identity.serial = ++deliveries_;
+  Result<bool> added = co_await o_.repository->add(o_.uri, file.key, file.identity);
+  co_return added;
+}
+
+async<> FileConsumer::free_key(InFlight& file) {
+  if (!o_.repository) co_return;
+  Result<void> freed = co_await o_.repository->remove(o_.uri, file.key, file.identity);
+  if (!freed) warn("idempotent repository: " + freed.error().message());
+}
+
+Result<std::optional<Spot>> FileConsumer::spot_of(const std::optional<Target>& target,
+                                                  const FolderPtr& outside, const Spot& file,
+                                                  const Exchange& exchange) const {
+  if (!target) return std::optional<Spot>();
+  Result<Spot> spot = target->spot(file, outside, exchange, scope());
+  if (!spot) return spot.error();
+  return std::optional<Spot>(std::move(*spot));
+}
+
+async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
+  std::vector<ClaimJob> jobs;
+  std::vector<InFlight> wanted;
+  std::optional<Error> problem;
+  for (InFlight& file : files) {
+    Exchange probe;
+    if (o_.pre_move) probe.message.headers = headers_of(file.info, directory_->path(), o_.path);
+    Result<std::optional<Spot>> first = spot_of(o_.pre_move, pre_outside_, file.origin, probe);
+    if (!first) {
+      problem = first.error();
+      co_await free_key(file);
+      continue;
+    }
+    jobs.push_back(plan_claim(o_, file, std::move(*first), s_.clock.wall()));
+    wanted.push_back(std::move(file));
+  }
+  auto work = [jobs = std::move(jobs)] {
+    std::vector<Claimed> out;
+    out.reserve(jobs.size());
+    for (const ClaimJob& job : jobs) out.push_back(claim(job));
+    return out;
+  };
+  std::vector<Claimed> claimed = co_await s_.files->lane().call(std::move(work));
+
+  Batch batch;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    const bool taken =
+        claimed[i].state == Claimed::State::ready || claimed[i].state == Claimed::State::unreadable;
+    if (taken) {
+      batch.push_back(deliver(std::move(wanted[i]), std::move(claimed[i])));
+      continue;
+    }
+    co_await free_key(wanted[i]);
+    if (claimed[i].state != Claimed::State::failed) continue;
+    note_failure(wanted[i].origin.name);
+    problem = std::move(claimed[i].error);
+    warn(problem->message());
+  }
+  // Only delivered files use up the limit, or a locked one would hide those behind it.
+  if (taken_ >= found_) waiting_.clear();
+  if (!batch.empty() && waiting_.empty())
+    batch.back().properties.set("CamelBatchComplete", Value(true));
+  // Claimed files take priority over an error; the rest are retried later.
+  if (batch.empty() && problem && problem->kind == ErrorKind::not_connected) co_return *problem;
+  co_return batch;
+}
+
+Exchange FileConsumer::deliver(InFlight file, Claimed claimed) {
+  file.at = std::move(claimed.at);
+  file.version = std::move(claimed.version);
+  file.done_file = std::move(claimed.done_file);
+  file.marker = std::move(claimed.marker);
+  file.headers = headers_of(claimed.info, directory_->path(), o_.path);
+  if (!o_.host.empty()) file.headers.set("CamelFileHost", o_.host);
+  Exchange exchange;
+  file.own = std::make_shared<OwnFile>(
+      OwnFile{o_.server, joined(file.at.directory->path(), file.at.name)});
+  attach(exchange, file.own);
+  exchange.message.headers = file.headers;
+  if (o_.flatten) exchange.message.headers.set("CamelFileName", base_of(file.origin.name));
+  exchange.delivery = ++deliveries_;
+  exchange.message.body = std::move(claimed.content.body);
+  if (claimed.opened)
+    exchange.message.stream =
+        stream_file(std::move(claimed.opened), s_.files,
+                    {file.own->path, o_.charset, claimed.content.guessed, o_.body_max});
+  exchange.properties.set("CamelBatchIndex", Value(taken_++));
+  exchange.properties.set("CamelBatchSize", Value(found_));
+  exchange.properties.set("CamelBatchComplete", Value(false));
+  if (!o_.charset.empty()) exchange.properties.set("CamelCharsetName", Value(o_.charset));
+  if (claimed.error) exchange.fail(std::move(*claimed.error));
+  if (exchange.failed()) warn(exchange.error->message());
+  if (!claimed.content.guessed.empty() && !std::exchange(told_charset_, true))
+    warn("'" + file.origin.name + "' is no UTF-8; it is read as " + claimed.content.guessed +
+         ", and so are others; the option charset names the right one");
+  busy_.insert(file.origin.name);
+  in_flight_.emplace(exchange.delivery, std::move(file));
+  return exchange;
+}
+
+// Records the outcome. True if the file belongs in moveFailed, where an outage puts none.
+bool FileConsumer::moves_to_failed(const InFlight& file, const Receipt& receipt) {
+  const int64_t id = message_number(file.origin.name);
+  if (receipt.outcome == Outcome::done) failures_.succeeded(id);
+  if (receipt.outcome != Outcome::failed) return false;
+  if (!failures_.failed(id, receipt.exchange.error.get()) || !o_.move_failed) return false;
+  failures_.forget(id);
+  return true;
+}
+
+// Where the file goes now that its route has ended.
+FinishJob FileConsumer::plan(const InFlight& file, Receipt& receipt, bool given_up) const {
+  Ending ending{.target = nullptr, .outside = nullptr, .ends_look = last_of_look()};
+  if (receipt.outcome == Outcome::done && !o_.remove && !o_.noop) ending.target = &o_.move;
+  if (given_up) ending.target = &*o_.move_failed;
+  ending.outside = given_up ? failed_outside_ : move_outside_;
+  std::string problem;
+  FinishJob job = plan_finish(o_, file, receipt, ending, scope(), problem);
+  if (!problem.empty()) warn(problem);
+  return job;
+}
+
+async<Result<void>> FileConsumer::settle(std::vector<Receipt> receipts) {
+  std::vector<InFlight> files;
+  std::vector<Outcome> outcomes;
+  std::vector<FinishJob> jobs;
+  for (Receipt& receipt : receipts) {
+    if (receipt.exchange.delivery == 0) continue;  // made by the schedule
+    const auto it = in_flight_.find(receipt.exchange.delivery);
+    DROM_ASSERT(it != in_flight_.end());
+    jobs.push_back(plan(it->second, receipt, moves_to_failed(it->second, receipt)));
+    outcomes.push_back(receipt.outcome);
+    files.push_back(std::move(it->second));
+    in_flight_.erase(it);
+  }
+  auto work = [jobs] {
+    std::vector<Result<Finished>> out;
+    for (const FinishJob& job : jobs) out.push_back(finish(job));
+    return out;
+  };
+  std::vector<Result<Finished>> results = co_await s_.files->lane().call(std::move(work));
+  for (size_t i = 0; i < files.size(); ++i)
+    co_await settled(std::move(files[i]), outcomes[i], std::move(jobs[i]), std::move(results[i]));
+  co_return Result<void>();
+}
+
+async<> FileConsumer::settled(InFlight file, Outcome outcome, FinishJob job,
+                              Result<Finished> result) {
+  const std::string& name = file.origin.name;
+  const bool done = outcome == Outcome::done;
+  const bool changed = result && result->changed;
+  if (!done || changed) co_await free_key(file);
+  if (done && !changed && o_.repository) {
+    Result<void> kept = co_await o_.repository->confirm(o_.uri, file.key, file.identity);
+    if (!kept) warn("idempotent repository: " + kept.error().message());
+  }
+  if (result) {
+    tell(name, *result);
+    busy_.erase(name);
+    if (outcome == Outcome::failed) note_failure(name);
+    if (done) retries_.erase(name);
+    co_return;
+  }
+  warn((done ? "a handled file could not be put away, trying again: "
+             : "a file could not be given back, trying again: ") +
+       result.error().message());
+  unfinished_.push_back(Unfinished{std::move(job), next(Retry())});
+}
+
+void FileConsumer::tell(const std::string& name, const Finished& finished) const {
+  if (finished.changed)
+    warn("'" + name + "' has changed since it was read, so it stays and is read again (let the " +
+         "writer rename a complete file, or use readLock=changed or doneFileName)");
+  if (!finished.renamed.empty())
+    warn("'" + name + "' is kept as '" + finished.renamed + "', as another file has its name");
+}
+
+async<> FileConsumer::finish_leftovers() {
+  const SteadyTime now = s_.clock.steady();
+  for (size_t i = 0; i < unfinished_.size();) {
+    if (now < unfinished_[i].retry.due) {
+      ++i;
+      continue;
+    }
+    auto work = [job = unfinished_[i].job] { return finish(job); };
+    Result<Finished> finished = co_await s_.files->lane().call(std::move(work));
+    if (finished) tell(unfinished_[i].job.origin.name, *finished);
+    // If the file has been removed, nothing is left to do.
+    if (finished || finished.error().type == "ENOENT") {
+      busy_.erase(unfinished_[i].job.origin.name);
+      unfinished_.erase(unfinished_.begin() + static_cast<std::ptrdiff_t>(i));
+      continue;
+    }
+    unfinished_[i].retry = next(unfinished_[i].retry);
+    ++i;
+  }
+}
+
+Retry FileConsumer::next(Retry retry) const {
+  const Backoff backoff{o_.retry_delay, 2, o_.retry_delay_max};
+  retry.due = s_.clock.steady() + backoff.full(std::min(++retry.failures, 21));
+  return retry;
+}
+
+void FileConsumer::note_failure(const std::string& name) {
+  if (retries_.size() >= kRetriesMax) retries_.clear();
+  Retry& retry = retries_[name];
+  retry = next(retry);
+}
+
+}  // namespace
+
+std::unique_ptr<Consumer> make_consumer(const ConsumerOptions& options, const Services& services) {
+  return std::make_unique<FileConsumer>(std::make_shared<const ConsumerOptions>(options), services);
+}
+
+}  // namespace drom::file

@@ -1,0 +1,58 @@
+// Finds the files that a consumer may take: walks the directory, filters, sorts. Blocks: use a
+// Lane.
+#pragma once
+
+#include <regex>
+#include <string>
+#include <vector>
+
+#include "files/folder.hpp"
+#include "rt/files/file_name.hpp"
+
+namespace drom::file {
+
+inline constexpr std::string_view kMarkerSuffix = ".camelLock";
+inline constexpr std::string_view kProbeSuffix = ".camelExclusiveReadLock";
+// Locks of consumers, and files that a producer is still writing.
+bool is_our_own(std::string_view base);
+
+struct Filter {
+  std::optional<std::regex> include;  // the whole file name without folders
+  std::optional<std::regex> exclude;
+  std::vector<std::string> ant_include;  // the name with folders
+  std::vector<std::string> ant_exclude;
+  bool ant_case_sensitive = true;
+  std::vector<std::string> extensions;  // without dot; empty: all
+  std::vector<std::string> excluded_extensions;
+
+  bool accepts(std::string_view name) const;
+};
+
+struct SortRule {
+  enum class Key : uint8_t { name, only_name, extension, modified, length };
+  Key key = Key::name;
+  bool descending = false;
+  bool ignore_case = false;
+};
+
+struct ScanRules {
+  bool recursive = false;
+  int64_t min_depth = 0;  // the directory itself is depth 1
+  int64_t max_depth = INT64_MAX;
+  bool hidden = false;  // files whose name starts with a dot
+  bool hidden_folders = false;
+  Filter filter;
+  DoneName done;
+  std::vector<std::string> skipped_folders;  // where handled files go: "done", "a/b"
+  std::vector<SortRule> sort;                // later rules break ties
+};
+
+// Has no limit: any number of files can stay in place, and a new one can be behind them.
+struct Scan {
+  std::vector<FileInfo> files;
+};
+
+// `only`: when not empty, the one name that is wanted.
+Result<Scan> scan(const Folder& directory, const ScanRules& rules, const std::string& only);
+
+}  // namespace drom::file

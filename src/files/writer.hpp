@@ -1,0 +1,45 @@
+// Writes files atomically. Blocks: use a worker thread (Lane).
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "drom/base/bytes.hpp"
+#include "files/file_options.hpp"
+
+namespace drom::file {
+
+struct WriteJob {
+  std::shared_ptr<const ProducerOptions> options;
+  FolderPtr directory;
+  std::string name;            // a safe_name
+  std::string temporary_name;  // while it is being written; relative to the folder of `name`
+  std::optional<WallTime> modified;
+  Bytes content;
+  std::optional<Spot> old_goes_to;  // fileExist=Move
+};
+
+// A file written in chunks (every fileExist mode except Append). It becomes visible only in
+// finish(), and is discarded if destroyed earlier.
+class NewFile {
+ public:
+  static Result<std::unique_ptr<NewFile>> begin(WriteJob wanted);
+  // False if an existing file is kept instead (fileExist=Ignore).
+  bool wanted() const { return output_ != nullptr; }
+  Result<void> write(std::string_view bytes);
+  // The absolute path.
+  Result<std::string> finish();
+
+ private:
+  explicit NewFile(WriteJob job) : job_(std::move(job)) {}
+  Result<void> settle();
+
+  WriteJob job_;
+  std::unique_ptr<Output> output_;
+};
+
+// The absolute path of the file; also when an existing file was kept (fileExist=Ignore).
+Result<std::string> write_file(const WriteJob& job);
+
+}  // namespace drom::file
