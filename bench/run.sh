@@ -9,8 +9,8 @@ for program in "$build"/bin/*_bench "$here"/*_bench.py; do
   [[ -x $program && $(basename "$program") =~ $wanted ]] || continue
   echo "== $(basename "$program")"
   server=()
-  # This server starts only on request.
-  [[ $program != */nats_* ]] || server=(env DROM_SERVERS=nats "$here/../tests/support/with_servers.sh")
+  # These servers start only on request.
+  [[ ! $program =~ /(nats|sftp)_[^/]*$ ]] || server=(env DROM_SERVERS="${BASH_REMATCH[1]}" "$here/../tests/support/with_servers.sh")
   "${server[@]}" "$program" || status=1
   ran=$((ran + 1))
 done

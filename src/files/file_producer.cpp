@@ -174,23 +174,29 @@ class FileProducer final : public Producer {
   async<Result<void>> write_stream(Exchange& exchange, Scope& scope) {
     Result<std::unique_ptr<NewFile>> begun = co_await begin_file(exchange, scope);
     if (!begun) co_return std::move(begun.error());
-    const std::shared_ptr<NewFile> file = std::move(*begun);
-    const std::shared_ptr<BodyStream> stream = exchange.message.stream;
-    if (file->wanted() && !stream->rewind())
-      co_return Error(ErrorKind::data, "the body is a stream that has been read already");
-    while (file->wanted()) {
-      Result<std::string> block = co_await next_block(*stream, kWriteBlockBytes);
-      if (!block) co_return std::move(block.error());
-      if (block->empty()) break;
-      auto work = [file, bytes = std::move(*block)] { return file->write(bytes); };
-      Result<void> written = co_await files_->lane().call(std::move(work));
-      if (!written) co_return written;
+    Result<std::string> path = co_await fill(**begun, exchange.message.stream);
+    if (!path) {
+      auto discard = [&file = *begun] { file.reset(); };
+      co_await files_->lane().call(std::move(discard));
+      co_return std::move(path.error());
     }
-    auto last = [file] { return file->finish(); };
-    Result<std::string> path = co_await files_->lane().call(std::move(last));
-    if (!path) co_return std::move(path.error());
     co_await note_written(exchange, *path);
     co_return Result<void>();
+  }
+
+  async<Result<std::string>> fill(NewFile& file, std::shared_ptr<BodyStream> stream) {
+    if (file.wanted() && !stream->rewind())
+      co_return Error(ErrorKind::data, "the body is a stream that has been read already");
+    while (file.wanted()) {
+      Result<std::string> block = co_await next_block(*stream, kWriteBlockBytes);
+      if (!block) co_return block;
+      if (block->empty()) break;
+      auto work = [&file, bytes = std::move(*block)] { return file.write(bytes); };
+      Result<void> written = co_await files_->lane().call(std::move(work));
+      if (!written) co_return std::move(written.error());
+    }
+    auto last = [&file] { return file.finish(); };
+    co_return co_await files_->lane().call(std::move(last));
   }
 
   async<Result<std::unique_ptr<NewFile>>> begin_file(const Exchange& exchange, Scope& scope) {

@@ -232,11 +232,10 @@ void add_producer(std::vector<OptionSpec>& out) {
   out.push_back(flag("forceWrites",
                      "Whether a file counts as written only when the disk has it (fsync).",
                      "true"));
-  out.push_back(
-      flag("transacted",
-           "Whether a write inside a transacted block waits for the commit; false writes "
-           "at once.",
-           "true"));
+  out.push_back(flag("transacted",
+                     "Whether a write inside a transacted block waits for the commit; false writes "
+                     "at once.",
+                     "true"));
 }
 
 void add_inert(std::vector<OptionSpec>& out) {

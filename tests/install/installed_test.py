@@ -14,7 +14,7 @@ from pages import broken_links, prose  # noqa: E402
 WORK = Path(sys.argv[1])
 DOC = WORK / "prefix/share/doc/dromedary"
 CLIENTS = {"sqlite3", "ssl", "pq", "mariadb", "odbc", "rdkafka", "rabbitmq", "hiredis", "nats", "qpid-proton", "grpc", "xml2", "jq",
-           "lua5.4", "zip"}
+           "lua5.4", "zip", "ssh"}
 
 
 def clients(maps):

@@ -125,6 +125,8 @@ TEST_F(FileDeliveries, ThatGrowWhileTheyWaitMustStandStillAgain) {
 TEST_F(FileDeliveries, KeepTheirOwnDoneFile) {
   put("a", "old");
   put("a.done");
+  if (over_sftp())  // it has times in seconds
+    fs::last_write_time(folder / "a.done", fs::last_write_time(folder) - std::chrono::seconds(2));
   open({{"doneFileName", "${file:name}.done"}, {"preMove", "work"}});
   Batch batch = poll();
   replace("a", "newer");

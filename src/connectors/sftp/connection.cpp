@@ -3,9 +3,10 @@
 namespace drom::sftp {
 
 Result<void> Connection::open(credentials::Credential who) {
+  lane_thread_ = std::this_thread::get_id();
   who_ = std::move(who);
   down_.reset();
-  if (client_ && !client_->broken()) return {};
+  if (connected()) return {};
   Result<ClientPtr> made = Client::connect(settings_, who_);
   if (made) {
     client_ = std::move(*made);
@@ -18,9 +19,9 @@ Result<void> Connection::open(credentials::Credential who) {
 
 Result<ClientPtr> Connection::client() {
   used_at_ = ticks_;
-  if (!down_ && (!client_ || client_->broken())) (void)open(who_);  // sets down_
+  if (!down_ && !connected()) (void)open(who_);  // sets down_
   if (down_) return *down_;
-  clean_up();
+  run_clean_ups();
   keep_markers();
   return client_;
 }
@@ -60,12 +61,13 @@ Result<void> Connection::remove(const std::string& path) {
   return failed_to("delete", path, reply.error());
 }
 
-void Connection::clean_up_later(std::function<void(Connection&)> work) {
+void Connection::clean_up(std::function<void(Connection&)> work) {
+  if (lane_thread_ == std::this_thread::get_id() && connected()) return work(*this);
   const std::lock_guard lock(mutex_);
   clean_ups_.push_back(std::move(work));
 }
 
-void Connection::clean_up() {
+void Connection::run_clean_ups() {
   std::unique_lock lock(mutex_);
   const auto due = std::exchange(clean_ups_, {});
   lock.unlock();
@@ -80,14 +82,14 @@ void Connection::keep_markers() {
 void Connection::maintain() {
   down_.reset();
   keep_markers();
-  if (!client_ || client_->broken()) return;
-  clean_up();
+  if (!connected()) return;
+  run_clean_ups();
   // An open file has its own reference.
   if (settings_.disconnects && used_at_ + 1 < ticks_) client_.reset();
 }
 
 void Connection::close() {
-  if (client_ && !client_->broken()) clean_up();
+  if (connected()) run_clean_ups();
   client_.reset();
 }
 

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <functional>
 #include <mutex>
+#include <thread>
 
 #include "connectors/sftp/client.hpp"
 #include "connectors/sftp/markers.hpp"
@@ -31,8 +32,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Markers& markers() { return markers_; }
   // Any thread, as is the next. A tick is a fixed part of the markers' lease.
   void tick() { ++ticks_; }
-  // Runs `work` on the lane before the next request. It is for destructors.
-  void clean_up_later(std::function<void(Connection&)> work);
+  // For destructors: runs `work` on the lane, at once or before the next request.
+  void clean_up(std::function<void(Connection&)> work);
   uint64_t ticks() const { return ticks_; }
   // Call it after each tick.
   void maintain();
@@ -41,7 +42,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void close();
 
  private:
-  void clean_up();
+  bool connected() const { return client_ && !client_->broken(); }
+  void run_clean_ups();
 
   const Settings settings_;
   credentials::Credential who_;
@@ -49,6 +51,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<Error> down_;
   Markers markers_;
   std::atomic<uint64_t> ticks_{0};
+  std::atomic<std::thread::id> lane_thread_;
   uint64_t renewed_at_ = 0, used_at_ = 0;
   std::mutex mutex_;  // for the next
   std::vector<std::function<void(Connection&)>> clean_ups_;

@@ -16,7 +16,7 @@ class Download final : public file::Input {
       : connection_(std::move(connection)), path_(std::move(path)) {}
   ~Download() override {
     if (!file_.client) return;
-    connection_->clean_up_later([file = std::move(file_)](Connection&) mutable { file.close(); });
+    connection_->clean_up([file = std::move(file_)](Connection&) mutable { file.close(); });
   }
 
   Result<void> begin() {

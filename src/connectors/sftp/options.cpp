@@ -69,6 +69,7 @@ Result<void> read_keys(const Config& config, Settings& out) {
 
 Result<Settings> read_settings(const Config& config, const Address& address) {
   Settings out;
+  out.user = address.user;
   out.host = address.host;
   out.port = address.port;
   const Result<void> keys = read_keys(config, out);

@@ -209,8 +209,9 @@ Result<void> SshChannel::start_subsystem() {
                "the server needs the subsystem sftp for this user");
 }
 
-Error SshChannel::lost(bool silent) const {
-  if (!silent)
+Error SshChannel::lost(int result) const {
+  const bool closed = (ssh_get_status(session_) & (SSH_CLOSED | SSH_CLOSED_ERROR)) != 0;
+  if (result == SSH_ERROR || closed || ssh_channel_is_eof(channel_) != 0)
     return {ErrorKind::not_connected, "the connection to " + settings_.address() + " is lost"};
   return {ErrorKind::not_connected, settings_.address() + " does not answer",
           "raise soTimeout if the server is only slow"};
@@ -219,7 +220,7 @@ Error SshChannel::lost(bool silent) const {
 Result<void> SshChannel::write(std::string_view bytes) {
   const int written =
       ssh_channel_write(channel_, bytes.data(), static_cast<uint32_t>(bytes.size()));
-  return std::cmp_equal(written, bytes.size()) ? Result<void>() : lost(written != SSH_ERROR);
+  return std::cmp_equal(written, bytes.size()) ? Result<void>() : lost(written);
 }
 
 Result<void> SshChannel::read(char* into, size_t bytes, milliseconds timeout) {
@@ -227,7 +228,7 @@ Result<void> SshChannel::read(char* into, size_t bytes, milliseconds timeout) {
   while (bytes > 0) {
     const int got =
         ssh_channel_read_timeout(channel_, into, static_cast<uint32_t>(bytes), 0, timeout_ms);
-    if (got <= 0) return lost(got != SSH_ERROR && ssh_channel_is_eof(channel_) == 0);
+    if (got <= 0) return lost(got);
     into += got;
     bytes -= static_cast<size_t>(got);
   }

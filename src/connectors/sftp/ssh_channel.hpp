@@ -11,6 +11,7 @@ struct ssh_channel_struct;
 namespace drom::sftp {
 
 struct Settings {
+  std::string user;  // as the address has it; Login::id() does not tell these apart
   std::string host;
   uint16_t port = 22;
   std::string key_file, key_text, passphrase;
@@ -50,7 +51,7 @@ class SshChannel {
   Result<int> offer_key();
   int answer_prompts(const std::string& password);
   Result<void> start_subsystem();
-  Error lost(bool silent) const;
+  Error lost(int result) const;
 
   Settings settings_;
   ssh_session_struct* session_;

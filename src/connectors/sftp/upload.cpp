@@ -18,8 +18,8 @@ class Upload final : public file::Output {
       : connection_(std::move(connection)), path_(std::move(path)), shown_(std::move(shown)) {}
   ~Upload() override {
     if (!handle_ && !temporary_) return;
-    connection_->clean_up_later([client = client_, handle = handle_, ids = unconfirmed_,
-                                 path = temporary_ ? path_ : ""](Connection& connection) {
+    connection_->clean_up([client = client_, handle = handle_, ids = unconfirmed_,
+                           path = temporary_ ? path_ : ""](Connection& connection) {
       for (const uint32_t id : ids) client->forget(id);
       if (handle) client->forget(client->send(Request(Type::close, *handle)));
       if (!path.empty()) (void)connection.remove(path);  // else it stays as a leftover

@@ -16,6 +16,7 @@ USES = [  # the part, its library, a file that uses it
     ("kafka", "librdkafka.so.1", ROUTE % "kafka:a?brokers=localhost:1"),
     ("rabbitmq", "librabbitmq.so.4", ROUTE % "rabbitmq:a"),
     ("nats", find_library("nats") or "libnats.so", ROUTE % "nats:a?servers=localhost:1"),
+    ("sftp", "libssh.so.4", ROUTE % "sftp:a@localhost:1/a"),
     ("jacksonXml", "libxml2.so.2", ROUTE % "dataformat:jacksonXml:marshal"),
     ("yaml", "libyaml-0.so.2", ROUTE % "dataformat:yaml:marshal"),
     ("zipFile", find_library("zip") or "libzip.so", ROUTE % "dataformat:zipFile:marshal"),
