@@ -17,6 +17,7 @@ USES = [  # the part, its library, a file that uses it
     ("rabbitmq", "librabbitmq.so.4", ROUTE % "rabbitmq:a"),
     ("nats", find_library("nats") or "libnats.so", ROUTE % "nats:a?servers=localhost:1"),
     ("sftp", "libssh.so.4", ROUTE % "sftp:a@localhost:1/a"),
+    ("smtps", "libcurl.so.4", ROUTE % "smtps:localhost:1?to=a@example.com"),
     ("jacksonXml", "libxml2.so.2", ROUTE % "dataformat:jacksonXml:marshal"),
     ("yaml", "libyaml-0.so.2", ROUTE % "dataformat:yaml:marshal"),
     ("zipFile", find_library("zip") or "libzip.so", ROUTE % "dataformat:zipFile:marshal"),
