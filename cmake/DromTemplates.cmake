@@ -9,13 +9,15 @@ block()
       "customer-webhooks|customer_webhooks|webhooks to endpoints that customers manage on a page"
       "saga|booking|a booking as a durable saga, with compensations, an approval and a deadline"
       "rest-api|rest_api|a REST API on a table, with validation and idempotency keys"
+      "partner-files|partner_files|CSV files by SFTP, a paged API, rules in Python, and alerts by mail"
       "cpp|quickstart_cpp|the outbox service as a C++ program, with CMake")
     string(REPLACE "|" ";" row "${row}")
     list(POP_FRONT row name example about)
     set(folder ${PROJECT_SOURCE_DIR}/examples/${example})
     # Not the folders: they are what a run or a build has left there.
     file(GLOB files LIST_DIRECTORIES false RELATIVE ${folder} CONFIGURE_DEPENDS ${folder}/*)
-    list(FILTER files INCLUDE REGEX "\\.(yaml|json|properties|md|txt|cpp|hpp|sh|clangd)$")
+    list(FILTER files INCLUDE REGEX "\\.(yaml|json|properties|md|txt|cpp|hpp|sh|py|clangd)$")
+    list(FILTER files EXCLUDE REGEX "_test\\.py$")
     if(name STREQUAL relay)
       set(frameworks ${PROJECT_SOURCE_DIR}/examples/frameworks)
       file(GLOB_RECURSE parts RELATIVE ${frameworks} CONFIGURE_DEPENDS ${frameworks}/*)

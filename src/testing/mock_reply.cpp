@@ -56,6 +56,11 @@ MockReply::MockReply(MockScript script, const ComponentInfo& component, const Co
   if (!typed)
     script_.headers.set("Content-Type",
                         script_.reply->is_text() ? "text/plain" : "application/json");
+  // An endpoint with paging answers with items, not with their JSON.
+  const auto is_paging = [](const auto& one) {
+    return one.first == "paging" && one.second.starts_with('#');
+  };
+  if (script_.reply->is_list() && std::ranges::any_of(config.extra(), is_paging)) return;
   script_.reply = received_body(Bytes(script_.reply->to_text()), "");
 }
 

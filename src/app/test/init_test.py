@@ -14,7 +14,7 @@ from service import PATIENCE_S, Service, data_folder, free_port
 PROGRAM = ""
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
 TEMPLATES = {"outbox": "quickstart", "webhooks": "webhooks", "customer-webhooks": "customer_webhooks", "saga": "booking",
-             "rest-api": "rest_api", "cpp": "quickstart_cpp"}
+             "rest-api": "rest_api", "partner-files": "partner_files", "cpp": "quickstart_cpp"}
 
 
 class Case(unittest.TestCase):
@@ -43,7 +43,7 @@ class Init(Case):
                 self.assertIn(f"cd 'my projects/{name}'", self.drom("init", name, f"my projects/{name}"))
                 written = {file.name: file.read_text() for file in project.iterdir()}
                 for file in (EXAMPLES / example).iterdir():
-                    if file.is_file() and file.suffix != ".py":
+                    if file.is_file() and not file.name.endswith("_test.py"):
                         self.assertEqual(written[file.name], file.read_text().replace("../../docs/reference/routes.", "drom."))
                 self.assertIn("README.md", written)
                 self.assertNotIn("../", "".join(text for file, text in written.items() if file != "drom.schema.json"))
@@ -52,8 +52,10 @@ class Init(Case):
                 self.assertIn("$schema=drom.schema.json", "".join(written.values()))
                 self.assertIn("$schema", json.loads(written["drom.schema.json"]))
                 self.assertNotIn("warning", self.drom("validate", project))
-                self.assertIn("no problems found", self.drom("doctor", project, "-D", "drom.http.port=0", "--stub", "webhook"))
                 self.drom("test", project)
+                if name == "partner-files":  # the test partner_files runs it on its servers
+                    continue
+                self.assertIn("no problems found", self.drom("doctor", project, "-D", "drom.http.port=0", "--stub", "webhook"))
                 self.assertEqual(self.start(project).terminate(), 0)
 
     def test_a_relay_for_each_choice(self):

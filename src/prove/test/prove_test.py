@@ -107,8 +107,9 @@ class Routes(Case):
             with self.subTest(file.name):
                 tested |= {file.parent / name for name in re.findall(r"\w+\.yaml", file.read_text().partition("\n")[0])}
                 self.drom("test", file, code=0)
-                # All paths of the booking take a minute.
-                report = self.prove(file, *(["--filter", "dearer"] if file.parent.name == "booking" else []), code=0)
+                # All paths of these take too long.
+                one_path = {"booking": ["--filter", "dearer"], "partner_files": ["--filter", "reported"]}
+                report = self.prove(file, *one_path.get(file.parent.name, []), code=0)
                 self.assertEqual(report["acceptedButNotFound"] + [one for proof in report["proofs"] for one in proof["warnings"]], [])
         self.assertEqual(tested, {file for file in EXAMPLES.glob("*/*.yaml") if not file.name.endswith("_test.yaml")})
 
