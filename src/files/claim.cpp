@@ -223,7 +223,7 @@ Result<void> put_away(const FinishJob& job, const Spot& file, const FileInfo& ch
   if (!job.as_read || job.at != job.origin || !move_spot(file, aside, Existing::refuse))
     return act(job, file, out);
   const std::optional<FileInfo> now = info_at(aside);
-  out.changed = now && !(now->inode == checked.inode && now->written_like(checked)) &&
+  out.changed = now && (now->inode != checked.inode || !now->written_like(checked)) &&
                 !is_version(aside, *now, *job.as_read);
   Result<void> done = out.changed ? Result<void>() : act(job, aside, out);
   if (done && !out.changed) return done;

@@ -24,7 +24,7 @@ from pages import PAGES, ROOT, STEPS, blocks, broken_links, files, name_of, writ
 PROGRAM = ""
 TESTS = Path(__file__).resolve().parent
 # Servers that an example takes for granted.
-OUTSIDE = re.compile(r"https?://|(?:amqp|aws2-\w+|azure-servicebus|ibmmq|kafka|minio|nats|rabbitmq|redis|smtps?|webhook):"
+OUTSIDE = re.compile(r"https?://|(?:amqp|aws2-\w+|azure-servicebus|ibmmq|kafka|minio|nats|rabbitmq|redis|sftp|smtps?|webhook):"
                      r"|drom\.(?:postgres|sqlserver|aws|entra|s3)")
 MISSING = "*,*missing"  # stubs what this build lacks, and nothing else
 COMMAND = re.compile(r"^    (?:\$ )?(drom .*)", re.MULTILINE)

@@ -51,7 +51,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<Error> down_;
   Markers markers_;
   std::atomic<uint64_t> ticks_{0};
-  std::atomic<std::thread::id> lane_thread_;
+  std::atomic<std::thread::id> lane_thread_;  // lint: allow(thread) only its id
   uint64_t renewed_at_ = 0, used_at_ = 0;
   std::mutex mutex_;  // for the next
   std::vector<std::function<void(Connection&)>> clean_ups_;
