@@ -71,7 +71,7 @@ enum class FileExist : uint8_t { override, append, fail, ignore, move };
 
 struct ProducerOptions : CommonOptions {
   ExpressionPtr file_name;   // null: CamelFileName
-  bool named_by_id = false;  // without either the name is the message id, not the exchange id
+  bool named_by_id = false;  // without either the name comes from the message id
   FileExist exist = FileExist::override;
   std::optional<Target> move_existing;
   std::string temp_prefix;

@@ -40,12 +40,11 @@ Result<WallTime> time_of(const Value& value) {
   return time;
 }
 
-// An id can come from a sender, so it must not choose a folder, a hidden name or another id's name.
+// An id can come from a sender, so it must not choose a folder, a hidden name or an existing file.
 std::string file_name_of(std::string id) {
   constexpr size_t kIdBytesMax = 100;
   const std::string digest = std::to_string(fnv1a(id));
   const auto is_odd = [](char c) { return c != '-' && std::isalnum(static_cast<uint8_t>(c)) == 0; };
-  if (id.size() <= kIdBytesMax && std::ranges::none_of(id, is_odd)) return id;
   std::ranges::replace_if(id, is_odd, '_');
   return id.substr(0, kIdBytesMax) + "_" + digest;
 }

@@ -93,7 +93,7 @@ std::vector<OptionSpec> remote_folder_options() {
       " Without move and delete, files stay and are read once for each size and time.";
   named("fileName").doc =
       "Producer: the name of the file, a text or a simple expression. Without it the name that a "
-      "file source or a step has set as the header CamelFileName; without that the id of the call. "
+      "file source or a step has set as the header CamelFileName; without that one made from the id of the call. "
       "Consumer: only this file is read.";
   named("maxBodySize").doc =
       "Larger files fail with kind data at a step that needs the whole body.";
