@@ -24,7 +24,7 @@ from pages import PAGES, ROOT, STEPS, blocks, broken_links, files, name_of, writ
 PROGRAM = ""
 TESTS = Path(__file__).resolve().parent
 # Servers that an example takes for granted.
-OUTSIDE = re.compile(r"https?://|(?:amqp|aws2-\w+|azure-servicebus|debezium-postgres|ibmmq|kafka|minio|nats|rabbitmq|redis|smtps?|webhook):"
+OUTSIDE = re.compile(r"https?://|(?:amqp|aws2-\w+|azure-servicebus|debezium-postgres|ibmmq|kafka|minio|nats|rabbitmq|redis|sftp|smtps?|webhook):"
                      r"|drom\.(?:postgres|sqlserver|aws|entra|s3)")
 MISSING = "*,*missing"  # stubs what this build lacks, and nothing else
 COMMAND = re.compile(r"^    (?:\$ )?(drom .*)", re.MULTILINE)
@@ -225,7 +225,7 @@ class Docs(unittest.TestCase):
             self.assertEqual((mine / "README.md").read_text(), "# My project\n")
 
     def test_doc_of_a_name_of_camel_says_what_is_here(self):
-        for name, hint in {"sftp": "use `file`", "scatter-gather": "use `multicast`", "outbx": "did you mean 'outbox'"}.items():
+        for name, hint in {"file-watch": "use `file`", "scatter-gather": "use `multicast`", "outbx": "did you mean 'outbox'"}.items():
             with self.subTest(name):
                 answer = drom("doc", name)
                 self.assertEqual((answer.returncode, answer.stdout), (64, ""))

@@ -38,6 +38,7 @@ constexpr std::string_view kComponents = R"(
   quartz Quartz
   scheduler Scheduler
   seda SEDA
+  sftp SFTP
   spring-rabbitmq Spring RabbitMQ
   spring-redis Spring Redis
   sql SQL
@@ -91,7 +92,6 @@ constexpr std::string_view kComponents = R"(
   ftps FTPS
   mina-sftp MINA SFTP
   scp SCP
-  sftp SFTP
   smb SMB
 > use [file]
   file-watch File Watch
