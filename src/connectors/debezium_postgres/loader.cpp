@@ -59,7 +59,16 @@ sql::Command chunk_command(const Table& table, const Shape& shape, const List& p
       "SELECT ROW(" + separated(columns) + ")::text AS drom_row FROM " + table.from();
   if (!conditions.empty()) text += " WHERE " + separated(conditions, " AND ");
   if (!key.empty()) text += " ORDER BY " + separated(key) + " LIMIT " + std::to_string(rows);
+  // The rows behind unexpectedly large ones are null. A single page cannot be cut.
+  if (!key.empty() || pages_for(rows) > 1)
+    text =
+        "SELECT CASE WHEN sum(octet_length(drom_row)) OVER (ROWS UNBOUNDED PRECEDING) - octet_length(drom_row) < " +
+        std::to_string(2 * kReadBytes) + " THEN drom_row END FROM (" + text + " OFFSET 0) AS chunk";
   return {std::move(text), std::move(params)};
+}
+
+bool is_cut(const sql::Rows& chunk) {
+  return !chunk.rows.empty() && chunk.rows.back()[0].is_null();
 }
 
 std::vector<std::string> key_names(const Shape& shape) {
@@ -247,6 +256,10 @@ async<Result<void>> Loader::read_chunk(const Table& table, Load& load) {
     load.position.clear();  // VACUUM FULL has moved the rows
     co_return Result<void>();
   }
+  if (shape.key.empty() && is_cut((*read)[2])) {
+    load.rows = 1;
+    co_return Result<void>();
+  }
   const sql::Lsn watermark = sql::parse_lsn((*read)[5].rows.at(0).at(0).raw()).value_or(0);
   chunk_.emplace(Chunk{load.shape, snapshot, watermark, {}, {}, {table.name, load.request, {}}});
   take_rows(table, load, (*read)[2], size);
@@ -258,6 +271,7 @@ void Loader::take_rows(const Table& table, Load& load, const sql::Rows& rows, co
   size_t largest = 0;
   chunk_->rows.reserve(rows.rows.size());
   for (const List& row : rows.rows) {
+    if (row[0].is_null()) break;
     largest = std::max(largest, row[0].raw().size());
     Change& change = chunk_->rows.emplace_back(Change{.shape = load.shape, .operation = 'r'});
     change.after = record_fields(row[0].raw(), shape.columns.size());
@@ -268,7 +282,7 @@ void Loader::take_rows(const Table& table, Load& load, const sql::Rows& rows, co
     const int64_t next =
         (load.position.empty() ? 0 : sql::integer(load.position[1])) + pages_for(load.rows);
     if (next < sql::integer(size[0])) position = {next, size[1]};
-  } else if (rows.rows.size() == load.rows) {
+  } else if (rows.rows.size() == load.rows || is_cut(rows)) {
     for (const size_t i : shape.key) position.push_back(chunk_->rows.back().after[i]);
   }
   if (!position.empty()) chunk_->progress.position = position_text(shape, std::move(position));

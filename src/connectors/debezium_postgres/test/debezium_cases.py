@@ -177,3 +177,13 @@ class BesideDebezium(Capture):
         self.until(lambda: len(arrived()) >= len(committed), "all changes arrive")
         self.assertEqual(judge(committed, arrived()), {})
         self.assertEqual(sum(b'"op":"r"' in record.value() for record in topics.records), 20)
+
+    def test_a_missing_topic_holds_up_no_other_table(self):
+        self.sql("CREATE TABLE a (id integer PRIMARY KEY); CREATE TABLE b (id integer PRIMARY KEY); INSERT INTO a SELECT generate_series(1, 50)")
+        there = Topics(f"{self.slot}.public.b")
+        self.imported(self.files(self.slot, self.slot, {}), takes_over=False)
+        self.until(lambda: f"kafka:{self.slot}.public.a" in self.engine.log(), "the missing topic is named")
+        self.sql("INSERT INTO b SELECT generate_series(1, 5000)")
+        self.until(lambda: len(there.read()) == 5000, "the other table arrives")
+        late = Topics(f"{self.slot}.public.a")
+        self.until(lambda: len({record.key() for record in late.read()}) == 50, "the held rows arrive")

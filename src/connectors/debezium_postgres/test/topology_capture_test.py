@@ -77,18 +77,26 @@ class Campaign(Capture):
         self.until(lambda: "row 2" in self.engine.log(), "the second update")
         self.assertIn("row 2 " + pair.sql("SELECT left(body, 64) FROM docs")[0][0], self.engine.log())
 
+    def megabytes(self):
+        return int(pathlib.Path(f"/proc/{self.engine.process.pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1024
+
     def test_a_transaction_of_a_million_rows_takes_little_memory(self):
         self.sql("CREATE TABLE items (id integer PRIMARY KEY, note text)")
-        engine = self.start("public.items", 'filter: { simple: "${body[id]} == 1000000", steps: [log: the last row] }', snapshotMode="no_data")
-
-        def megabytes():
-            return int(pathlib.Path(f"/proc/{engine.process.pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1024
-
-        idle = megabytes()
+        engine = self.start("public.items", 'filter: { simple: "${body[id]} == 1000000", steps: [log: the last row] }')
+        idle = self.megabytes()
         self.sql("INSERT INTO items SELECT g, md5(g::text) FROM generate_series(1, 1000000) AS g")
         until(lambda: "the last row" in engine.log(), "all rows pass")
-        print(f"peak memory: {idle:.0f} MB idle, {megabytes():.0f} MB after the transaction")
-        self.assertLess(megabytes() - idle, 35)  # the optimised program needs less than 25 MB when idle
+        print(f"peak memory: {idle:.0f} MB idle, {self.megabytes():.0f} MB after the transaction")
+        self.assertLess(self.megabytes() - idle, 35)  # the optimised program needs less than 25 MB when idle
+
+    def test_large_rows_behind_small_ones_are_loaded_in_little_memory(self):
+        self.sql("""CREATE TABLE big (id integer PRIMARY KEY, note text); CREATE TABLE big_bare (LIKE big); ALTER TABLE big_bare REPLICA IDENTITY FULL;
+            INSERT INTO big SELECT g, repeat('x', CASE WHEN g > 3000 THEN 500000 ELSE 1 END) FROM generate_series(1, 3300) AS g;
+            INSERT INTO big_bare SELECT * FROM big""")
+        self.start("public.big.*", 'to: "sql:INSERT INTO got (id, key) VALUES (:#eventId, :#id::integer)"')
+        self.until(lambda: self.cluster.count("got") >= 6600, "both loads")
+        self.assertEqual(self.sql("SELECT count(DISTINCT id), count(DISTINCT key) FROM got"), [["6600", "3300"]])
+        self.assertLess(self.megabytes(), 200)
 
 
 if __name__ == "__main__":
