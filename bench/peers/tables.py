@@ -22,7 +22,8 @@ CONVERTERS = {f"{part}.converter{name}": value for part in ("key", "value")
 class Table(Outbox):
     def __init__(self) -> None:
         super().__init__("customers")
-        self.run("CREATE TABLE customers (id bigserial PRIMARY KEY, name text, note text, total numeric(12, 2), active boolean, at timestamptz)")
+        self.run("CREATE TABLE customers (id bigserial PRIMARY KEY, name text, note text, total numeric(12, 2), active boolean, "
+                 "at timestamptz)")
         self.columns = "INSERT INTO customers (name, note, total, active, at)"
 
     def fill(self, count: int) -> None:
@@ -37,7 +38,8 @@ class Table(Outbox):
             "name": name, "connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput",
             "database.hostname": "127.0.0.1", "database.port": str(psycopg.conninfo.conninfo_to_dict(self.url)["port"]),
             "database.user": "postgres", "database.dbname": self.name, "slot.name": name.replace("-", "_"), "topic.prefix": name,
-            "table.include.list": "public.customers", "poll.interval.ms": "5", "max.batch.size": "8192", "max.queue.size": "32768", **CONVERTERS}
+            "table.include.list": "public.customers", "poll.interval.ms": "5", "max.batch.size": "8192", "max.queue.size": "32768",
+                       **CONVERTERS}
 
     def drop_slots(self) -> None:
         while self.run("SELECT 1 FROM pg_replication_slots WHERE active AND database = current_database()"):
@@ -66,7 +68,7 @@ def imported(settings: dict[str, str]) -> Program:
     return drom(new_file(".yaml", route.replace("takeOver", "#")))
 
 
-def rows_in(records: list[Record]) -> list[object]:
+def rows_in(records: list[Record]) -> list[tuple[bytes, str]]:
     return sorted((key, json.dumps(json.loads(value)["after"])) for key, value in records)
 
 
@@ -110,7 +112,8 @@ def beside_debezium() -> Iterator[Race]:
                                                              "WHERE datname = current_database()"))
             require_equal("changes of a table", rows_in(ours.sample()), rows_in(theirs.sample()))
             theirs.rate(250_000)
-            yield Race("changes of a table to Kafka, rows/s", "Debezium", 1.5).run(partial(ours.rate, 100_000), partial(theirs.rate, 100_000))
+            race = Race("changes of a table to Kafka, rows/s", "Debezium", 1.5)
+            yield race.run(partial(ours.rate, 100_000), partial(theirs.rate, 100_000))
             peaks = [mover.program.megabytes("VmHWM") for mover in (ours, theirs)]
             yield Race("peak memory for the changes, MB", "Debezium", 5, True, peaks[:1], peaks[1:])
 

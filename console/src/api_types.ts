@@ -127,6 +127,8 @@ export interface Store {
   /** The counts that can be higher, because not all rows were read. */
   atLeast: Phase[];
   oldest: number | null;
+  /** Further state, such as the lag of a slot. */
+  note: string;
   /** Why nothing moves, or why it cannot be counted. */
   trouble: string;
 }

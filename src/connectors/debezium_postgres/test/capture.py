@@ -64,7 +64,8 @@ COLUMNS = ", ".join(f'"{name}" {kind}' for name, (kind, *_) in TYPES.items())
 def typed_rows(first):
     """VALUES for seven rows from the id `first` on. They have each value of TYPES, and the last one only nulls."""
     return "VALUES " + ", ".join(
-        f"({first + n}, " + ", ".join(values[n % len(values)] if n < 6 else "NULL" for _, *values in TYPES.values()) + ")" for n in range(7))
+        f"({first + n}, " + ", ".join(values[n % len(values)] if n < 6 else "NULL" for _, *values in TYPES.values()) + ")"
+                                 for n in range(7))
 
 
 def large(seed):
@@ -86,7 +87,8 @@ class Capture(unittest.TestCase):
         self.sql("CREATE TABLE got (seq serial PRIMARY KEY, id text, op text, topic text, key text, body text)")
 
     def drop_slot(self):
-        until(lambda: not self.sql(f"SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = '{self.slot}' AND active"),
+        until(lambda: not self.sql("SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots "
+                                   f"WHERE slot_name = '{self.slot}' AND active"),
               "the slot is free")
         self.sql(f"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '{self.slot}'")
 
@@ -118,7 +120,8 @@ class Capture(unittest.TestCase):
     def got(self, count):
         """Operation, key and body of the next `count` messages."""
         self.until(lambda: self.cluster.count("got") >= count, f"{count} messages arrive")
-        rows = self.sql("WITH d AS (DELETE FROM got RETURNING *) SELECT json_build_array(op, key::json, body::json)::jsonb FROM d ORDER BY seq")
+        rows = self.sql("WITH d AS (DELETE FROM got RETURNING *) SELECT json_build_array(op, key::json, body::json)::jsonb FROM d "
+                        "ORDER BY seq")
         return [tuple(json.loads(row[0])) for row in rows]
 
     def session(self, statements):

@@ -44,9 +44,9 @@ def comparable(value):
 
 class Topics:
     def __init__(self, *names):
-        for made in (admin := AdminClient({"bootstrap.servers": KAFKA})).create_topics([NewTopic(name, PARTITIONS) for name in names]).values():
+        admin = AdminClient({"bootstrap.servers": KAFKA})
+        for made in admin.create_topics([NewTopic(name, PARTITIONS) for name in names]).values():
             made.result()
-        del admin
         self.records, self.reader = [], Consumer({"bootstrap.servers": KAFKA, "group.id": "judge", "enable.auto.commit": False})
         self.reader.assign([TopicPartition(name, n, OFFSET_BEGINNING) for name in names for n in range(PARTITIONS)])
 
@@ -69,10 +69,12 @@ class BesideDebezium(Capture):
         server, folder = dict(word.split("=") for word in self.cluster.url.split()), self.cluster.folder
         worker = {"bootstrap.servers": KAFKA, "listeners": f"http://127.0.0.1:{free_port()}", "plugin.discovery": "service_load",
                   "offset.storage.file.filename": folder / f"{prefix}.offsets", "offset.flush.interval.ms": 500,
-                  "key.converter": JSON, "value.converter": JSON, "key.converter.schemas.enable": "false", "value.converter.schemas.enable": "false"}
+                  "key.converter": JSON, "value.converter": JSON, "key.converter.schemas.enable": "false",
+                  "value.converter.schemas.enable": "false"}
         connector = {"name": slot, "connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput",
                      "database.hostname": "127.0.0.1", "database.port": server["port"], "database.user": "postgres", "slot.name": slot,
-                     "database.dbname": server["dbname"], "topic.prefix": prefix, "table.exclude.list": "public.got,public.drom_.*", "poll.interval.ms": 50,
+                     "database.dbname": server["dbname"], "topic.prefix": prefix, "table.exclude.list": "public.got,public.drom_.*",
+                     "poll.interval.ms": 50,
                      "status.update.interval.ms": 500, **settings}
         for name, content in ("worker", worker), ("connector", connector):
             (folder / f"{prefix}.{name}").write_text("".join(f"{setting}={value}\n" for setting, value in content.items()))
@@ -88,7 +90,8 @@ class BesideDebezium(Capture):
 
     def imported(self, files, takes_over=True):
         route = subprocess.check_output([PROGRAM, "import-debezium", *files], text=True, stderr=subprocess.DEVNULL)
-        self.engine = Engine(self.cluster.folder, uuid.uuid4().hex, route if takes_over else route.replace("takeOver", "#"), program=PROGRAM)
+        self.engine = Engine(self.cluster.folder, uuid.uuid4().hex, route if takes_over else route.replace("takeOver", "#"),
+                             program=PROGRAM)
         self.addCleanup(self.engine.kill)
         return self.engine.start()
 
@@ -102,7 +105,8 @@ class BesideDebezium(Capture):
         self.addCleanup(debezium.stop)
         self.imported(self.files(ours, self.slot, named[1]), takes_over=False)
         self.until(lambda: "reads replication slot" in self.engine.log() and not self.sql(
-            f"SELECT 1 FROM drom_capture_{self.slot}_tables WHERE requested IS DISTINCT FROM begun OR position IS NOT NULL"), "the load ends")
+            f"SELECT 1 FROM drom_capture_{self.slot}_tables WHERE requested IS DISTINCT FROM begun OR position IS NOT NULL"),
+                   "the load ends")
         for statement in workload:
             self.sql(statement)
             # Debezium reads a table's key and defaults from the catalog of now, so it must not fall behind a migration.
@@ -118,11 +122,13 @@ class BesideDebezium(Capture):
                 # In the mode connect, Debezium writes a date in the headers of a changed key without quotes.
                 headers = {name: value.replace(b"2026-01-01", b"20454") for name, value in record.headers() or ()
                            if name in ("id", "eventType") or name.endswith("key")}
-                by_key[record.topic().partition(".")[2], record.key()].append((record.key() and record.partition(), headers, comparable(record.value())))
+                one = record.key() and record.partition(), headers, comparable(record.value())
+                by_key[record.topic().partition(".")[2], record.key()].append(one)
         self.assertEqual(found[0].keys(), found[1].keys())
         for key, records in found[0].items():
             order = repr if key[1] is None else lambda _: 0  # records without a key go to any partition
-            for expected, got in zip_longest(sorted(records, key=order), sorted(found[1][key], key=order), fillvalue=(None, {}, {"after": {}})):
+            for expected, got in zip_longest(sorted(records, key=order), sorted(found[1][key], key=order),
+                                             fillvalue=(None, {}, {"after": {}})):
                 with self.subTest(key=key):
                     if isinstance(expected[2], dict) and isinstance(expected[2].get("after"), dict):
                         self.assertEqual({name: (value, got[2]["after"].get(name)) for name, value in expected[2]["after"].items()
@@ -135,7 +141,8 @@ class BesideDebezium(Capture):
             CREATE TABLE whole (id bigint PRIMARY KEY, n integer, body text); ALTER TABLE whole REPLICA IDENTITY FULL;
             CREATE TABLE notes (note text); ALTER TABLE notes REPLICA IDENTITY FULL""")
         dice, names = random.Random(65), list(TYPES)
-        changes = [f"""UPDATE typed SET "{(name := dice.choice(names))}" = {dice.choice([*TYPES[name][1:], "NULL"])} WHERE id = {dice.randrange(17)}"""
+        changes = [f"""UPDATE typed SET "{(name := dice.choice(names))}" = {dice.choice([*TYPES[name][1:], "NULL"])}
+            WHERE id = {dice.randrange(17)}"""
                    for _ in range(200)]
         self.compare(["typed", "Pair_s", "whole", "notes"], settings, [
             f"INSERT INTO typed {typed_rows(10)}", "; ".join(changes), "DELETE FROM typed WHERE id = 3",
@@ -179,7 +186,8 @@ class BesideDebezium(Capture):
         self.assertEqual(sum(b'"op":"r"' in record.value() for record in topics.records), 20)
 
     def test_a_missing_topic_holds_up_no_other_table(self):
-        self.sql("CREATE TABLE a (id integer PRIMARY KEY); CREATE TABLE b (id integer PRIMARY KEY); INSERT INTO a SELECT generate_series(1, 50)")
+        self.sql("CREATE TABLE a (id integer PRIMARY KEY); CREATE TABLE b (id integer PRIMARY KEY); INSERT INTO a "
+                 "SELECT generate_series(1, 50)")
         there = Topics(f"{self.slot}.public.b")
         self.imported(self.files(self.slot, self.slot, {}), takes_over=False)
         self.until(lambda: f"kafka:{self.slot}.public.a" in self.engine.log(), "the missing topic is named")

@@ -43,7 +43,8 @@ class Changes(Capture):
         self.sql("ALTER TABLE docs ADD more numeric[], ALTER n TYPE text; UPDATE docs SET b = 2, more = '{1.10}', body = " + large(2))
         moved = {"a": "z", "b": 2, "n": "1", "body": second, "more": [1.1]}
         self.assertEqual(by_key(self.got(2)), {(1, "z"): [("d", None)], (2, "z"): [("c", moved)]})
-        self.sql("UPDATE docs SET n = 2; DELETE FROM docs; INSERT INTO docs VALUES ('a', 1); TRUNCATE docs; INSERT INTO docs VALUES ('b', 1)")
+        self.sql("UPDATE docs SET n = 2; DELETE FROM docs; INSERT INTO docs VALUES ('a', 1); TRUNCATE docs; INSERT INTO docs "
+                 "VALUES ('b', 1)")
         messages = self.got(5)
         self.assertEqual(by_key(messages)[2, "z"], [("u", moved | {"n": "2", "body": "__debezium_unavailable_value"}), ("d", None)])
         self.assertEqual([message[:2] for message in messages[3:]], [("t", None), ("c", {"b": 1, "a": "b"})])
@@ -66,10 +67,12 @@ class Changes(Capture):
     def test_odd_tables_are_loaded_as_the_stream_tells_of_them(self):
         self.sql("""CREATE TYPE size AS ENUM ('z', 'a'); CREATE DOMAIN code AS char(3);
             CREATE TABLE t_keys (s size, twice integer GENERATED ALWAYS AS (2) STORED, "c ""d" code, b bytea, PRIMARY KEY (s, "c ""d", b));
-            INSERT INTO t_keys (s, "c ""d", b) SELECT s, c, b::bytea FROM unnest(enum_range(NULL::size)) AS s, unnest('{B,a,"a/"}'::text[]) AS c,
+            INSERT INTO t_keys (s, "c ""d", b) SELECT s, c, b::bytea
+            FROM unnest(enum_range(NULL::size)) AS s, unnest('{B,a,"a/"}'::text[]) AS c,
                 unnest('{1,2}'::text[]) AS b;
             CREATE TABLE t_some (id integer PRIMARY KEY, n integer, secret text); INSERT INTO t_some VALUES (1, 1, 'x'), (2, 2, 'x');
-            CREATE TABLE t_index (id integer PRIMARY KEY, u integer NOT NULL UNIQUE); ALTER TABLE t_index REPLICA IDENTITY USING INDEX t_index_u_key;
+            CREATE TABLE t_index (id integer PRIMARY KEY, u integer NOT NULL UNIQUE);
+            ALTER TABLE t_index REPLICA IDENTITY USING INDEX t_index_u_key;
             CREATE TABLE t_bare (gone integer); ALTER TABLE t_bare DROP gone, REPLICA IDENTITY FULL;
             CREATE PUBLICATION dbz_publication FOR TABLE t_some (id, n) WHERE (id > 1)""")
         self.start("public.t_.*", incrementalSnapshotChunkSize=5, columnExcludeList=".*twice")
@@ -83,7 +86,8 @@ class Changes(Capture):
         self.sql("""DELETE FROM t_index WHERE id = 1;
             CREATE TABLE t_made (n integer, id integer GENERATED ALWAYS AS (n + 1) STORED PRIMARY KEY); INSERT INTO t_made VALUES (1)""")
         self.assertEqual(self.got(1), [("d", {"u": 7}, None)])
-        self.until(lambda: "t_made has a generated column that is not published" in self.engine.log(), "a key that the stream lacks is refused")
+        self.until(lambda: "t_made has a generated column that is not published" in self.engine.log(),
+                   "a key that the stream lacks is refused")
         self.sql("UPDATE t_made SET n = 2")
 
     def test_a_user_who_owns_nothing_runs_after_the_printed_statements(self):
@@ -109,7 +113,8 @@ class Changes(Capture):
         self.assertEqual([(key["id"], body["n"]) for _, key, body in self.got(2)], [(2, 0), (2, 1)])
         self.until(lambda: "public.items/1" in self.drom("status") and "parked" in self.drom("dlq", "list", "--routes"), "it is set aside")
         self.engine.kill()
-        engine = self.start("public.items", RECORD + ', filter: { simple: "${body} != null", steps: [to: "sql:INSERT INTO kept VALUES (:#bytes)"] }',
+        engine = self.start("public.items", RECORD
+                            + ', filter: { simple: "${body} != null", steps: [to: "sql:INSERT INTO kept VALUES (:#bytes)"] }',
                             snapshotMode="no_data")
         self.sql("UPDATE items SET n = 2; TRUNCATE items")
         self.assertEqual([(key["id"], body["n"]) for _, key, body in self.got(1)], [(2, 2)])
@@ -121,7 +126,8 @@ class Changes(Capture):
         self.until(engine.ready, "it is ready again")
 
     def test_tables_are_added_and_loaded_again_while_it_runs(self):
-        self.sql(f"{ITEMS}; CREATE TABLE later (LIKE items INCLUDING ALL); INSERT INTO items VALUES (1, 0); INSERT INTO later VALUES (7, 0)")
+        self.sql(f"{ITEMS}; CREATE TABLE later (LIKE items INCLUDING ALL); INSERT INTO items VALUES (1, 0); INSERT INTO later "
+                 "VALUES (7, 0)")
         engine = self.start("public.items.*", truncateBeforeLoad=True)
         self.assertEqual(self.got(2), [("t", None, None), ("r", {"id": 1}, {"id": 1, "n": 0})])
         self.sql("UPDATE drom_capture_shop_tables SET requested = now()")
@@ -144,13 +150,15 @@ class Changes(Capture):
         print("""DO $$ DECLARE k integer; BEGIN WHILE NOT EXISTS (SELECT FROM stop) LOOP
             k := coalesce((SELECT (position::json ->> 1)::integer FROM drom_capture_shop_tables), 0) + floor(random() * 200);
             UPDATE items SET n = n + 1 WHERE id = k; PERFORM pg_sleep(0.005); COMMIT; END LOOP; END $$;""", file=writer.stdin, flush=True)
-        self.until(lambda: self.sql("SELECT 1 FROM drom_capture_shop_tables WHERE position IS NOT NULL OR begun IS NOT NULL"), "the load is under way")
+        self.until(lambda: self.sql("SELECT 1 FROM drom_capture_shop_tables WHERE position IS NOT NULL OR begun IS NOT NULL"),
+                   "the load is under way")
         self.engine.kill()
         self.start(*route, incrementalSnapshotChunkSize=32)
         self.until(lambda: self.sql("SELECT 1 FROM drom_capture_shop_tables WHERE position IS NULL"), "the load ends")
         self.sql("INSERT INTO stop DEFAULT VALUES")
         writer.communicate()
-        self.until(lambda: not self.sql("SELECT id, n FROM items EXCEPT SELECT (body::json ->> 'id')::integer, (body::json ->> 'n')::integer FROM got"),
+        self.until(lambda: not self.sql("SELECT id, n FROM items EXCEPT "
+                                        "SELECT (body::json ->> 'id')::integer, (body::json ->> 'n')::integer FROM got"),
                    "each row has arrived as it is")
         for key, messages in by_key(self.got(1500)).items():
             numbers = [body["n"] for _, body in messages]
@@ -166,7 +174,8 @@ class Changes(Capture):
         stopped = self.prepare("public.items").start()
         self.until(lambda: "changes can be missing" in stopped.log() and not stopped.ready(), "it stops")
         self.assertIn("changes can be missing", self.drom("status"))
-        self.sql(self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0].replace("DELETE", "BEGIN; DELETE").replace("; SELECT", "; COMMIT; SELECT"))
+        cure = self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0]
+        self.sql(cure.replace("DELETE", "BEGIN; DELETE").replace("; SELECT", "; COMMIT; SELECT"))
         self.until(stopped.ready, "it goes on")
         self.sql("UPDATE items SET n = 2")
         self.assertEqual(self.got(1), [("u", {"id": 1}, {"id": 1, "n": 2})])
@@ -181,7 +190,8 @@ class Changes(Capture):
         engine = self.start("public.items")
         self.sql("CREATE TABLE busy AS SELECT generate_series(1, 10000)")
         at = self.sql("SELECT pg_current_wal_lsn()")[0][0]
-        self.until(lambda: self.sql(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{self.slot}' AND confirmed_flush_lsn >= '{at}'"),
+        self.until(lambda: self.sql("SELECT 1 FROM pg_replication_slots "
+                                    f"WHERE slot_name = '{self.slot}' AND confirmed_flush_lsn >= '{at}'"),
                    "the slot passes the other table")
         self.assertRegex(self.drom("status"), rf"slot {self.slot} is \d+ MiB behind, and retains \d+ MiB of WAL")
         for metric in "lag_seconds", "lag_bytes", "retained_bytes":
@@ -193,7 +203,8 @@ class Changes(Capture):
 - errorHandler: { deadLetterChannel: { deadLetterUri: "dead-letters:shop" } }
 - from: { uri: "direct:step", steps: [to: "sql:INSERT INTO calls VALUES (:#${body[id]})"] }"""
         saga = 'saga: { name: one, correlation: { header: eventId }, steps: [sagaStep: { name: a, action: "direct:step" }] }'
-        self.start("public.items", f'split: {{ constant: "a,b", steps: [{RECORD}] }}, validate: {{ simple: "${{body[n]}} != 13" }}, {saga}', more,
+        self.start("public.items",
+                   f'split: {{ constant: "a,b", steps: [{RECORD}] }}, validate: {{ simple: "${{body[n]}} != 13" }}, {saga}', more,
                    snapshotMode="no_data")
         self.sql("INSERT INTO items VALUES (1, 13), (2, 0); UPDATE items SET n = 1 WHERE id = 1")
         self.until(lambda: self.cluster.count("calls") == 2 and self.cluster.count("drom_timer") == 1, "two sagas and a dead letter")
@@ -206,16 +217,19 @@ class Changes(Capture):
         engine = self.prepare("public.items", "to: log:x", noSuchOption=1)
         engine.command += ["--stub", "*"]
         self.until(engine.start().ready, "the start")
-        self.assertEqual(self.sql(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{self.slot}' UNION SELECT 1 FROM pg_publication"), [])
+        self.assertEqual(self.sql(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{self.slot}' UNION SELECT 1 "
+                                  "FROM pg_publication"), [])
 
     def test_the_template_keeps_its_copy_in_step(self):
-        self.sql("CREATE TABLE customers (id bigint PRIMARY KEY, name text, email text); INSERT INTO customers VALUES (1, 'Ada'), (2, 'Bo')")
+        self.sql("CREATE TABLE customers (id bigint PRIMARY KEY, name text, email text); INSERT INTO customers "
+                 "VALUES (1, 'Ada'), (2, 'Bo')")
         self.slot, project = "customers_copy", self.cluster.folder / "project"
         subprocess.run([PROGRAM, "init", "table-capture", project], check=True, capture_output=True)
         server = dict(word.split("=") for word in self.cluster.url.split())
         engine = self.prepare("")
         engine.command[engine.command.index("run") + 1] = str(project)
-        engine.command += ["-D", "source.host=127.0.0.1", "-D", "source.port=" + server["port"], "-D", "source.database=" + server["dbname"],
+        engine.command += ["-D", "source.host=127.0.0.1", "-D", "source.port=" + server["port"], "-D", "source.database="
+                           + server["dbname"],
                            "-D", "copy.url=postgresql://postgres@127.0.0.1:{port}/{dbname}".format(**server)]
         self.until(engine.start().ready, "the start")
         for change in "", "UPDATE customers SET id = 3, email = 'a' WHERE id = 1", "TRUNCATE customers; INSERT INTO customers VALUES (4)":
@@ -237,7 +251,8 @@ class Import(Capture):
         self.assertNotIn("s3cret", ran.stdout + ran.stderr)
         if code < 2:
             (self.cluster.folder / "route.yaml").write_text(ran.stdout)
-            subprocess.run(["env", "PGPASSWORD=x", PROGRAM, "validate", self.cluster.folder / "route.yaml"], check=True, stdout=subprocess.DEVNULL)
+            subprocess.run(["env", "PGPASSWORD=x", PROGRAM, "validate", self.cluster.folder / "route.yaml"], check=True,
+                           stdout=subprocess.DEVNULL)
         return ran.stdout, ran.stderr
 
     def test_json_and_properties_give_one_route_however_they_are_saved(self):
@@ -251,7 +266,8 @@ class Import(Capture):
         self.convert(b"connector.class=io.debezium.connector.mysql.MySqlConnector", 78)
 
     def test_it_names_what_it_cannot_honour_and_the_steps_for_another_plugin(self):
-        others = {"snapshot.mode": "always", "message.key.columns": "a:b", "slot.drop.on.stop": "true", "value.converter.schemas.enable": "true",
+        others = {"snapshot.mode": "always", "message.key.columns": "a:b", "slot.drop.on.stop": "true",
+                  "value.converter.schemas.enable": "true",
                   "transforms.t.type": "org.example.Mask", "producer.override.sasl.jaas.config": "s3cret"}
         _, said = self.convert(json.dumps(self.CONNECTOR | others | {"transforms": "t"}).encode(), 1)
         self.assertEqual(sorted(line.split(": ")[1] for line in said.splitlines() if line.startswith("not honoured")), sorted(others))

@@ -21,7 +21,8 @@ class Campaign(Capture):
         route = TEMPLATE.read_text().replace("slotName:", "lease: 2s\n        incrementalSnapshotChunkSize: 100\n        slotName:")
         route = route.replace('databasePort: "{{source.port}}"', "dataSource: source").replace("  database", "  # database")
         route = route.replace("drom.sqlIdempotentRepository", "drom.sqlIdempotentRepository\n      properties: { dataSource: copy }")
-        route = route.replace('[id]}"', '[id]}?dataSource=#copy"').replace("customers_copy\n                          -", "customers_copy?dataSource=#copy\n                          -")
+        route = route.replace('[id]}"', '[id]}?dataSource=#copy"').replace("customers_copy\n                          -",
+                                                                           "customers_copy?dataSource=#copy\n                          -")
         route = route.replace("excluded.email", "excluded.email?dataSource=#copy")
         route += f'- beans: [{{ name: source, type: drom.postgres, properties: {{ url: "{pair.url}" }} }}]\n'
         url = "postgresql://postgres@127.0.0.1:{port}/{dbname}".format(**dict(word.split("=") for word in self.cluster.url.split()))
@@ -46,7 +47,8 @@ class Campaign(Capture):
 
         def compare(after):
             began = time.monotonic()
-            self.until(lambda: [list(row) for row in pair.sql(ROWS % "customers")] == self.sql(ROWS % "customers_copy"), f"equal after {after}")
+            self.until(lambda: [list(row) for row in pair.sql(ROWS % "customers")] == self.sql(ROWS % "customers_copy"),
+                       f"equal after {after}")
             print(f"{after}: equal after {time.monotonic() - began:.1f} s", flush=True)
 
         with repeating(write, 0.05):
@@ -90,7 +92,8 @@ class Campaign(Capture):
         self.assertLess(self.megabytes() - idle, 35)  # the optimised program needs less than 25 MB when idle
 
     def test_large_rows_behind_small_ones_are_loaded_in_little_memory(self):
-        self.sql("""CREATE TABLE big (id integer PRIMARY KEY, note text); CREATE TABLE big_bare (LIKE big); ALTER TABLE big_bare REPLICA IDENTITY FULL;
+        self.sql("""CREATE TABLE big (id integer PRIMARY KEY, note text); CREATE TABLE big_bare (LIKE big);
+            ALTER TABLE big_bare REPLICA IDENTITY FULL;
             INSERT INTO big SELECT g, repeat('x', CASE WHEN g > 3000 THEN 500000 ELSE 1 END) FROM generate_series(1, 3300) AS g;
             INSERT INTO big_bare SELECT * FROM big""")
         self.start("public.big.*", 'to: "sql:INSERT INTO got (id, key) VALUES (:#eventId, :#id::integer)"')
