@@ -262,7 +262,8 @@ class CaptureSource final : public outbox::LogSource {
           shard_.log.write(level, options_.uri, one.message());
     said_ = std::move(said);
     const bool inherited = options_.takes_over && !stored_;
-    const Result<void> reviewed = co_await loader_->review(survey_, checkpoints_.guard(), inherited);
+    const Result<void> reviewed =
+        co_await loader_->review(survey_, checkpoints_.guard(), inherited);
     if (!reviewed) co_return reviewed;
     const Result<std::optional<outbox::SlotState>> slot =
         co_await outbox::slot_state(database_, options_.slot);
