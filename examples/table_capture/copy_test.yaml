@@ -1,5 +1,5 @@
 routes: copy.yaml
-properties: { data: "{{test.dir}}" }
+properties: { copy.url: "jdbc:sqlite:{{test.dir}}/copy.db", source.host: db, source.port: 5432, source.database: shop, source.user: ada }
 tests:
   - name: the copy follows a load, an update and a delete
     do:
@@ -14,5 +14,6 @@ tests:
       - send: { route: copy, headers: { eventId: a, CamelDebeziumOperation: c }, body: { id: 1, name: Ada, email: null } }
       - send: { route: copy, headers: { eventId: b, CamelDebeziumOperation: t } }
       - send: { route: copy, headers: { eventId: a, CamelDebeziumOperation: c }, body: { id: 1, name: Ada, email: null } }
+      - send: { route: copy, headers: { eventId: c, CamelDebeziumOperation: c }, body: { id: 2, name: Bo, email: null } }
     expect:
-      sql: [{ query: SELECT * FROM customers_copy, count: 0 }]
+      sql: [{ query: SELECT name FROM customers_copy, rows: [Bo] }]
