@@ -61,7 +61,8 @@ int64_t take_date(std::string_view& text) {
   if (text.ends_with(" BC")) year = 1 - year;
   const auto month = static_cast<unsigned>(-take_number(text));
   const auto day = static_cast<unsigned>(-take_number(text));
-  const std::chrono::sys_days rest{std::chrono::year(static_cast<int>(year % 400)) / month / day};
+  const std::chrono::sys_days rest{std::chrono::year(static_cast<int>(year % 400)) /
+                                   std::chrono::month(month) / std::chrono::day(day)};
   take_sign(text, ' ');
   return year / 400 * 146'097 + rest.time_since_epoch().count();
 }

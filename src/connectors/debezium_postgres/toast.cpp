@@ -40,7 +40,8 @@ async<Result<bool>> ToastReader::read(const Survey& survey, std::deque<Change>& 
     for (size_t i = 0; i < columns.size(); ++i) change.after[columns[i]] = std::move(values[i]);
   }
   rows_ = next_row_count(rows_, largest, kRereadsMax);
-  co_return changes.front().unread.empty();
+  const bool complete = changes.front().unread.empty();
+  co_return complete;
 }
 
 std::optional<sql::Command> ToastReader::command_for(const Table* table, Change& change) {

@@ -87,8 +87,7 @@ TEST(CatalogAdvice, IsTheFirstThatTheRegistryHas) {
 
 TEST_F(Catalog, TellsWhatCamelHasFromWhatNobodyHas) {
   EXPECT_EQ(text(unknown(registry, Kind::component, "ftp")),
-            "E0303 the component 'ftp' is known in Camel, not supported yet | "
-            "use `file` in a folder that another program mounts or mirrors");
+            "E0303 the component 'ftp' is known in Camel, not supported yet | use `sftp`");
   EXPECT_EQ(text(unknown(registry, Kind::component, "disruptor")),
             "E0303 the component 'disruptor' is known in Camel, not supported yet | write `seda`");
   EXPECT_EQ(text(unknown(registry, Kind::language, "groovy")),
