@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kReadBytes = 2 << 20;
 constexpr milliseconds kAfterWait{200};
 constexpr milliseconds kAfterError{2000};
-constexpr size_t kRowsInPageMax = 291;
+constexpr int64_t kItemsInPage = 292;  // of 8 kB; the last items of a larger page are read together
 
 constexpr const char* kRequest = "(extract(epoch FROM requested) * 1000000)::bigint";
 constexpr const char* kIsDue =
@@ -33,9 +33,12 @@ constexpr const char* kSize =
   md5(string_agg(pg_relation_filenode(t)::text, ',' ORDER BY t))
 FROM (SELECT $1::bigint::oid UNION SELECT relid FROM pg_partition_tree($1::bigint::oid)) AS x(t))";
 
-int64_t pages_for(size_t rows) { return static_cast<int64_t>(rows / kRowsInPageMax + 1); }
+std::string tid_of(int64_t item) {
+  return "(" + std::to_string(item / kItemsInPage) + "," + std::to_string(item % kItemsInPage) +
+         ")";
+}
 
-// A table without a key is read by pages: `position` has the first one, and the text of kSize.
+// A table without a key is read by the items of its pages: `position` has the first one, and the text of kSize.
 sql::Command chunk_command(const Table& table, const Shape& shape, const List& position,
                            size_t rows) {
   std::vector<std::string> columns, conditions, key;
@@ -47,11 +50,10 @@ sql::Command chunk_command(const Table& table, const Shape& shape, const List& p
   if (!table.filter.empty()) conditions.push_back("(" + table.filter + ")");
   List params = position;
   if (key.empty()) {
-    const int64_t page = position.empty() ? 0 : sql::integer(position[0]);
+    const int64_t item = position.empty() ? 0 : sql::integer(position[0]);
     columns.emplace_back("tableoid, ctid");  // equal rows get ids of their own
     conditions.emplace_back("ctid >= $1::text::tid AND ctid < $2::text::tid");
-    params = {"(" + std::to_string(page) + ",0)",
-              "(" + std::to_string(page + pages_for(rows)) + ",0)"};
+    params = {tid_of(item), tid_of(item + static_cast<int64_t>(rows))};
   } else if (!position.empty()) {
     conditions.push_back(compare_key(table, shape, ">"));
   }
@@ -59,8 +61,8 @@ sql::Command chunk_command(const Table& table, const Shape& shape, const List& p
       "SELECT ROW(" + separated(columns) + ")::text AS drom_row FROM " + table.from();
   if (!conditions.empty()) text += " WHERE " + separated(conditions, " AND ");
   if (!key.empty()) text += " ORDER BY " + separated(key) + " LIMIT " + std::to_string(rows);
-  // The rows behind unexpectedly large ones are null. A single page cannot be cut.
-  if (!key.empty() || pages_for(rows) > 1)
+  // The rows behind unexpectedly large ones are null.
+  if (rows > 1)
     text =
         "SELECT CASE WHEN sum(octet_length(drom_row)) OVER (ROWS UNBOUNDED PRECEDING) - octet_length(drom_row) < " +
         std::to_string(2 * kReadBytes) + " THEN drom_row END FROM (" + text + " OFFSET 0) AS chunk";
@@ -279,9 +281,9 @@ void Loader::take_rows(const Table& table, Load& load, const sql::Rows& rows, co
   }
   List position;
   if (shape.key.empty()) {
-    const int64_t next =
-        (load.position.empty() ? 0 : sql::integer(load.position[1])) + pages_for(load.rows);
-    if (next < sql::integer(size[0])) position = {next, size[1]};
+    const int64_t next = (load.position.empty() ? 0 : sql::integer(load.position[1])) +
+                         static_cast<int64_t>(load.rows);
+    if (next / kItemsInPage < sql::integer(size[0])) position = {next, size[1]};
   } else if (rows.rows.size() == load.rows || is_cut(rows)) {
     for (const size_t i : shape.key) position.push_back(chunk_->rows.back().after[i]);
   }

@@ -153,11 +153,11 @@ class BesideDebezium(Capture):
             "INSERT INTO notes VALUES ('a'); UPDATE notes SET note = 'b'; TRUNCATE whole; INSERT INTO notes VALUES ('the end')"])
 
     def test_all_types_and_changes_of_the_schema(self):
-        self.all_types({"skipped.operations": "none"})
+        self.all_types({"skipped.operations": "none", "column.exclude.list": "public.typed.hundreds"})
 
     def test_the_other_modes_without_the_envelope(self):
         self.all_types({"decimal.handling.mode": "string", "time.precision.mode": "connect", "binary.handling.mode": "hex",
-                        "interval.handling.mode": "string", "column.exclude.list": "public.typed.words",
+                        "interval.handling.mode": "string", "column.exclude.list": "public.typed.(words|hundreds)",
                         "transforms": "u", "transforms.u.type": "io.debezium.transforms.ExtractNewRecordState"})
 
     def test_the_outbox_router_with_rows_that_are_deleted_at_once(self):
@@ -193,5 +193,7 @@ class BesideDebezium(Capture):
         self.until(lambda: f"kafka:{self.slot}.public.a" in self.engine.log(), "the missing topic is named")
         self.sql("INSERT INTO b SELECT generate_series(1, 5000)")
         self.until(lambda: len(there.read()) == 5000, "the other table arrives")
+        self.sql("ALTER TABLE b ADD hundreds numeric(5, -2); UPDATE b SET hundreds = 12345 WHERE id = 1")
+        self.until(lambda: b'"hundreds":"ew=="' in there.read()[-1].value(), "123 with a negative scale, which Debezium cannot judge")
         late = Topics(f"{self.slot}.public.a")
         self.until(lambda: len({record.key() for record in late.read()}) == 50, "the held rows arrive")

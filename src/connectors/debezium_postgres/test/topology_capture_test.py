@@ -99,7 +99,7 @@ class Campaign(Capture):
         self.start("public.big.*", 'to: "sql:INSERT INTO got (id, key) VALUES (:#eventId, :#id::integer)"')
         self.until(lambda: self.cluster.count("got") >= 6600, "both loads")
         self.assertEqual(self.sql("SELECT count(DISTINCT id), count(DISTINCT key) FROM got"), [["6600", "3300"]])
-        self.assertLess(self.megabytes(), 200)
+        self.assertLess(self.megabytes(), 120)
 
 
 if __name__ == "__main__":
