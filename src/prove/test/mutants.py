@@ -91,4 +91,5 @@ def mutants(subject):
                     if same > 0:
                         continue
                 word = re.search(r"[A-Za-z]+(?: [A-Z]+)?", found[0])[0]
+                word += " option" if safeguard == "outbox" and not found.groups() else ""
                 yield Mutant(subject, file, safeguard, line, mutant, f"{subject.name}/{file} {word} {same + 1}")

@@ -30,6 +30,8 @@ HARMLESS = {
     "booking/booking.yaml compensation 3": "the charge is a stub without an effect",
     "sagas/trip.yaml compensation 3": "the charge is a stub without an effect",
     "csv_import/import.yaml transacted 1": "each row replaces itself",
+    "customer_webhooks/hooks.yaml transacted 1": "idempotencyKeys makes the route one transaction",
+    "customer_webhooks/hooks.yaml outbox option 1": "it is for notices, which the test does not cause",
     "partner_files/partner.yaml transacted 1": "each row replaces itself",
     "print_jobs/print_jobs.yaml transacted 1": "a claim without an event expires",
     "shop/orders.yaml transacted 1": "the primary key refuses the repeat, and the saga tells the caller that it has turned back",
