@@ -2,6 +2,7 @@
 # man_page.sh PROGRAM: prints drom(1), with a section for the --help of each verb.
 set -euo pipefail
 program=$1
+. "$(dirname "$0")/completion.bash"
 
 section() {
   local help verb
@@ -9,8 +10,9 @@ section() {
   printf '.SS "drom %s"\n.nf\n' "$*"
   sed "s/\\\\/\\\\e/g; s/-/\\\\-/g; s/'/\\\\(aq/g; s/^\./\\\\\&./" <<<"$help"
   echo .fi
-  for verb in $(sed -n '/^Subcommands:/I,/^$/s/^  \([a-z][a-z-]*\).*/\1/p' <<<"$help"); do
-    section "$@" "$verb"
+  for verb in $(_drom_verbs <<<"$help"); do
+    # A listed word that has no help of its own is a value, like the templates of init.
+    [[ $("$program" "$@" "$verb" --help) == "$help" ]] || section "$@" "$verb"
   done
 }
 
