@@ -123,9 +123,7 @@ class BrokerProducer final : public Producer, public KeptForm, public HasSendTra
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return queue_->parts().waits_for_commit; }
-  SendTraits send_traits() const override {
-    return {queue_->parts().asks ? SendTraits::Asks::yes : SendTraits::Asks::no};
-  }
+  SendTraits send_traits() const override { return {queue_->parts().asks}; }
   void prepare_to_keep(Message& message) const override {
     if (queue_->parts().sends_items && (message.body.is_list() || message.body.is_object()))
       preserve_body(message);

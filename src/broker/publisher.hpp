@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "drom/spi/endpoint.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 class BuildContext;
@@ -64,8 +65,8 @@ struct TargetParts {
   BatchLimits limits;
   bool waits_for_commit = true;  // inside `transacted`; false for a request that wants its reply
   bool sends_items = false;      // each item of a list is a message
-  bool asks = false;             // an InOut exchange is a request
-  std::string id_header = {};    // see Receiver::Traits
+  SendTraits::Asks asks = SendTraits::Asks::no;
+  std::string id_header = {};  // see Receiver::Traits
   std::shared_ptr<Publisher> publisher;
 };
 

@@ -248,6 +248,8 @@ Batch Session::deliver(const std::vector<uint64_t>& numbers) {
     Exchange& exchange = batch.emplace_back();
     exchange.delivery = number;
     exchange.key = item.delivery->key;
+    exchange.redelivered =
+        item.delivery->redelivered || item.delivery->deliveries > 1 || item.delivery->crashes > 0;
     subscription_->fill(exchange, item.delivery);
     offer_key(exchange);
     if (!parts_.count_header.empty())

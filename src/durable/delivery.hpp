@@ -17,6 +17,7 @@ inline void mark(Exchange& exchange, const Delivery& delivery, const Recovery& r
   headers.set(kDeliveryId, delivery.id);
   exchange.kept = true;
   if (delivery.takes <= 1) return;
+  exchange.redelivered = true;
   headers.set("CamelRedelivered", true);
   headers.set("CamelRedeliveryCounter", delivery.takes - 1);
   if (recovery.redeliveries_max > 0)

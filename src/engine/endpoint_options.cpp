@@ -126,4 +126,15 @@ std::vector<OptionText> stub_options(const EndpointUri& uri,
   return {option_text("name", std::move(name), where)};
 }
 
+std::vector<std::pair<std::string, std::string>> written_options(
+    std::string_view uri, const std::vector<OptionText>& parameters,
+    const PropertySource& properties) {
+  Diagnostics ignored;  // the step reports its placeholders
+  auto out = split_uri(resolve_placeholders(uri, properties, {}, ignored).value_or("")).query;
+  for (const OptionText& parameter : parameters)
+    if (const auto text = resolve_placeholders(parameter.text, properties, {}, ignored))
+      out.emplace_back(parameter.name, *text);
+  return out;
+}
+
 }  // namespace drom

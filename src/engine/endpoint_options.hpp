@@ -34,4 +34,9 @@ void add_foreign_options(const Registry& registry, const std::string& scheme,
 // The option that is written after `scheme:`; empty if there is none.
 std::string path_option(const ConfigSpec& spec);
 
+// The options in the query of `uri` and in `parameters`, without those whose placeholders fail.
+std::vector<std::pair<std::string, std::string>> written_options(
+    std::string_view uri, const std::vector<OptionText>& parameters,
+    const PropertySource& properties);
+
 }  // namespace drom

@@ -46,13 +46,7 @@ std::string cache_key(const std::string& uri, const std::vector<OptionText>& par
 PolicyChoice written_policy(const OptionText& uri, const std::vector<OptionText>& parameters,
                             const PropertySource& properties) {
   PolicyChoice out;
-  Diagnostics ignored;  // the step reports its placeholders
-  auto options =
-      split_uri(resolve_placeholders(uri.text, properties, {}, ignored).value_or("")).query;
-  for (const OptionText& parameter : parameters)
-    if (const auto text = resolve_placeholders(parameter.text, properties, {}, ignored))
-      options.emplace_back(parameter.name, *text);
-  for (const auto& [name, value] : options) {
+  for (const auto& [name, value] : written_options(uri.text, parameters, properties)) {
     if (same_option(name, "resilience")) out.name = value;
     if (same_option(name, "maxRetries")) out.own_retries = true;
   }

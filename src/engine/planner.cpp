@@ -14,6 +14,7 @@
 #include "engine/around/arounds.hpp"
 #include "engine/catalog/catalog.hpp"
 #include "engine/context.hpp"
+#include "engine/endpoint_options.hpp"
 #include "engine/engine_env.hpp"
 #include "engine/run/block_handler.hpp"
 #include "engine/run/crash_counter.hpp"
@@ -178,6 +179,10 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
     if (consumer) {
       out.consumer = std::move(*consumer);
       place_source(out, context_);
+      const char* const limit = out.consumer->traits().in_flight_option;
+      for (const auto& [name, value] :
+           written_options(spec.from.text("uri"), spec.from.parameters, context_.properties()))
+        out.limit_written |= limit && same_option(name, limit);
       out.consumer = count_crashes(std::move(out.consumer), id, spec.from, context_);
       add_check(context_, *source, EndpointUse::source, from.where("uri"));
     } else {

@@ -17,6 +17,7 @@ struct BuiltRoute {
   std::unique_ptr<InlineConsumer> inline_consumer;
   std::string uri;
   bool auto_startup = true;
+  bool limit_written = false;  // `from` has the option ConsumerTraits::in_flight_option
 };
 
 class Planner {

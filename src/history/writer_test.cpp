@@ -67,6 +67,11 @@ class HistoryTables : public testing::SqlTest {
     for (RecordingProcess& process : processes) harness.run(process.writer.stop());
     processes.clear();
   }
+  // A stop waits only briefly for the database, which is too little for many moments on a slow one.
+  void flush_after(const std::string& last_key) {
+    EXPECT_TRUE(until([&] { return !routes({last_key}).empty(); }));
+    flush();
+  }
   Found found(Search search) {
     Result<Found> out = harness.run(find(*database, std::move(search)));
     EXPECT_TRUE(out) << out.error().message();
@@ -134,7 +139,7 @@ TEST_P(HistoryTables, ManyAttemptsTakeLittleRoomAndHideNothing) {
 TEST_P(HistoryTables, OtherMessagesOfTheTraceGoFirst) {
   record({.route = "import"});
   for (int i = 0; i < 3000; ++i) record({.key = std::to_string(i)});
-  flush();
+  flush_after("2999");
   EXPECT_EQ(routes({"42"}), "import ship ");
   const Found all = found({to_hex(trace_id(1))});
   EXPECT_TRUE(all.capped);
@@ -159,9 +164,11 @@ TEST_P(HistoryTables, TheOldestGoWhenItIsTooLarge) {
 
 TEST_P(HistoryTables, OldPartsGoWithAllTheirRows) {
   began -= std::chrono::days(8);
+  const auto usual_age = std::exchange(settings.limits.age, std::chrono::days(30));
   for (int i = 0; i < 3000; ++i) record({.trace = i, .key = std::to_string(i)});
-  flush();
+  flush_after("2999");
   ASSERT_EQ(routes({"7"}), "ship ");
+  settings.limits.age = usual_age;
   run("UPDATE drom_history_part SET bytes = 2000000");  // several slices
   began += std::chrono::days(2);
   record({.key = "young"});

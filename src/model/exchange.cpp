@@ -48,6 +48,7 @@ void Exchange::reset_to(const Exchange& model) {
   depth = model.depth;
   delivery = model.delivery;
   kept = model.kept;
+  redelivered = model.redelivered;
   error = nullptr;
   caught = model.caught ? std::make_unique<Error>(*model.caught) : nullptr;
   unit = model.unit;

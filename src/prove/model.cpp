@@ -70,6 +70,7 @@ std::vector<Input*> ModelSource::due(size_t max, milliseconds& wait) {
 Exchange ModelSource::deliver(std::vector<Input*> inputs) {
   for (Input* const input : inputs) input->state = Input::State::delivered;
   Exchange exchange = exchange_of(inputs);
+  for (Input* const input : inputs) exchange.redelivered |= std::exchange(input->has_run, true);
   exchange.delivery = ++last_delivery_;
   delivered_[exchange.delivery] = std::move(inputs);
   return exchange;

@@ -19,6 +19,7 @@ struct Input {
   std::string key;
   State state = State::waiting;
   int attempts = 0;
+  bool has_run = false;
   milliseconds due{0};
 
   bool settled() const { return state >= State::acknowledged; }

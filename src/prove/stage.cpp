@@ -95,7 +95,7 @@ std::unique_ptr<Endpoint> Stage::replace(std::unique_ptr<Endpoint> real,
                       component.scheme,
                       declared ? declared->semantics() : DeliverySemantics(),
                       component.message_id_headers,
-                      {std::move(script), component, config}};
+                      {std::move(script), *real, component, config}};
   described.ticks = !declared && !spec.produces;
   described.takes_any = local;
   described.computed = computed;

@@ -121,6 +121,7 @@ struct SendTraits {
   enum class Asks : uint8_t {
     no,
     yes,
+    assumed,  // as yes, but no option tells of a reply, so it leaves with a warning
     unsure,  // no option tells of a reply, and such sends usually publish: it waits, with a warning
   };
   Asks asks = Asks::no;

@@ -142,6 +142,7 @@ std::shared_ptr<const Delivering> Deliveries::add_send(BuildContext& context, Wr
 
 std::shared_ptr<const SendWay> Deliveries::add_way(BuildContext& context, SendWay own) {
   const RouteGraph::Route& route = RouteGraph::current(context);
+  own.written_server = own.written_server || !own.chooses_server;
   auto result = std::make_shared<SendWay>(own);
   of(context).ways_.emplace_back(Place{&route, route.position}, result);
   return result;

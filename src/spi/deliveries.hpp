@@ -20,6 +20,7 @@ struct SendWay {
   bool chooses_server = false;   // other messages of the source go to other servers
   bool chooses_url = false;      // or at least to other URLs
   bool repeats_nothing = false;  // a message that goes back from here has had no effect
+  bool written_server = false;   // the route names it, and no message does
 };
 
 // For the send that the current step is about to make.

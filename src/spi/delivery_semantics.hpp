@@ -45,6 +45,7 @@ struct DeliverySemantics {
   Value (*inherited_key)(const Exchange& exchange) = nullptr;
   // The beginnings of headers that a send obeys, although they are not sent.
   std::vector<std::string> obeyed_headers = {};
+  bool answers_items = false;  // the reply is a list of items, and not the bytes of a document
 };
 
 // An optional interface of an Endpoint.

@@ -1,5 +1,6 @@
 #include "spi/destinations.hpp"
 
+#include "config/secrets.hpp"
 #include "machines/verdict.hpp"
 
 namespace drom {
@@ -140,6 +141,38 @@ bool Destinations::admit(Exchange& exchange, const EntryPtr& server, const Entry
 
 async<> Destinations::send(const Address& to, SendWay way, Producer& producer, Batch& batch,
                            Scope& scope) {
+  if (way.chooses_url) return send_chosen(to, way, producer, batch, scope);
+  return limits(way) ? send_limited(to, producer, batch, scope) : producer.run(batch, scope);
+}
+
+// Messages that have waited for a slow destination run beside the source's own.
+async<> Destinations::send_limited(const Address& to, Producer& producer, Batch& batch,
+                                   Scope& scope) {
+  std::shared_ptr<ServerLoad> load = loads_[to.server].lock();
+  if (!load) {
+    std::erase_if(loads_, [](const auto& one) { return one.second.expired(); });
+    loads_[to.server] = load = std::make_shared<ServerLoad>();
+  }
+  const uint64_t message = batch.front().delivery;
+  while (load->sends.size() >= o_.places && !load->sends.contains(message)) {
+    if (!std::exchange(told_of_limit_, true))
+      log_.info(
+          o_.route,
+          "messages wait for their turn at " + mask_secrets(to.server) +
+              ", because the source's limit of " + std::to_string(o_.places) +
+              " holds for all URLs of a written host; raise or remove that option to send more at once");
+    co_await load->line.wait(clock_, milliseconds::max());
+  }
+  ++load->sends[message];
+  const std::shared_ptr<void> leaves(nullptr, [&load, message](void*) {
+    if (--load->sends[message] == 0) load->sends.erase(message);
+    load->line.ring_all();
+  });
+  co_await producer.run(batch, scope);
+}
+
+async<> Destinations::send_chosen(const Address& to, SendWay way, Producer& producer, Batch& batch,
+                                  Scope& scope) {
   const EntryPtr server =
       way.chooses_server ? entry(to.server, to.url.empty() ? to.shown : to.server) : nullptr;
   const EntryPtr url = to.url_is_receiver ? entry(to.url, to.shown) : find(to.url);
@@ -163,7 +196,9 @@ async<> Destinations::send(const Address& to, SendWay way, Producer& producer, B
   Batch turned(std::make_move_iterator(rest), std::make_move_iterator(batch.end()));
   batch.erase(rest, batch.end());
   if (visit) visit->begin();
-  co_await producer.run(batch, scope);
+  async<> sent =
+      limits(way) ? send_limited(to, producer, batch, scope) : producer.run(batch, scope);
+  co_await std::move(sent);
   for (Exchange& exchange : batch) note(exchange, to, server);
   std::ranges::move(turned, std::back_inserter(batch));
 }

@@ -35,6 +35,8 @@ class Destinations : public std::enable_shared_from_this<Destinations> {
     std::string route;
     size_t places = 1;        // of the source, and so of each destination
     bool turns_back = false;  // a run that ends at its first send leaves no trace
+    // The route has set `places`. Then no more messages than that are at a server which it names.
+    bool limits_servers = false;
   };
   // `down` counts the destinations in an outage. `freed` is rung when stalled() may have grown.
   Destinations(Options options, uint64_t& down, Clock& clock, Log& log, Alarm& freed)
@@ -65,6 +67,16 @@ class Destinations : public std::enable_shared_from_this<Destinations> {
   };
   using EntryPtr = std::shared_ptr<Entry>;
   class Visit;
+  // The messages at a written server, each with its running sends: the parts of a split count once.
+  struct ServerLoad {
+    std::unordered_map<uint64_t, size_t> sends;
+    WaitList line;
+  };
+
+  async<> send_chosen(const Address& to, SendWay way, Producer& producer, Batch& batch,
+                      Scope& scope);
+  async<> send_limited(const Address& to, Producer& producer, Batch& batch, Scope& scope);
+  bool limits(SendWay way) const { return o_.limits_servers && way.written_server; }
 
   EntryPtr entry(const std::string& key, const std::string& shown);
   EntryPtr find(const std::string& key) const;
@@ -81,10 +93,12 @@ class Destinations : public std::enable_shared_from_this<Destinations> {
   Log& log_;
   Alarm* freed_;  // null after close()
   std::unordered_map<std::string, EntryPtr> entries_;
+  std::unordered_map<std::string, std::weak_ptr<ServerLoad>> loads_;  // of the busy servers
   size_t sweep_at_ = 0;
   std::list<Visit*> young_;  // running sends, by the time at which they become slow
   size_t slow_count_ = 0;    // slow destinations with a load
   size_t slow_load_ = 0;
+  bool told_of_limit_ = false;
 };
 
 }  // namespace drom

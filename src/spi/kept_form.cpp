@@ -1,6 +1,7 @@
 #include "spi/kept_form.hpp"
 
 #include "base/value_wire.hpp"
+#include "spi/call_id.hpp"
 
 namespace drom {
 namespace {
@@ -42,6 +43,12 @@ Result<void> restore_body(Message& message) {
   message.body = std::move(*body);
   message.headers.set(kFormHeader, kPlain);
   return {};
+}
+
+std::string item_event_id(const Message& message, size_t index) {
+  if (index == 0 || !message.headers.find(kFormHeader)) return {};
+  const std::string_view id = message.headers.text(kEventId);
+  return id.empty() ? "" : std::string(id) + "-" + std::to_string(index);
 }
 
 void lend_key(Exchange& exchange, const std::string& key) {

@@ -11,6 +11,10 @@ void preserve_body(Message& message);
 // Can be repeated, and ignores other messages. Errors: data.
 Result<void> restore_body(Message& message);
 
+// The eventId for an item of a captured list, so that an inbox does not take it for the first one.
+// Empty if the item keeps the message's header.
+std::string item_event_id(const Message& message, size_t index);
+
 // Gives a send a key that only orders its row.
 void lend_key(Exchange& exchange, const std::string& key);
 // The key to pass on. As a group, a lent key would make all messages wait for each other.

@@ -395,7 +395,14 @@ BeanInfo jdbc_bean() {
            "org.sqlite.SQLiteDataSource", "org.apache.commons.dbcp.BasicDataSource",
            "org.apache.tomcat.jdbc.pool.DataSource",
            "org.springframework.jdbc.datasource.DriverManagerDataSource",
-           "org.springframework.jdbc.datasource.SimpleDriverDataSource"}};
+           "org.springframework.jdbc.datasource.SimpleDriverDataSource"},
+          {},
+          [](const Config& config) {
+            const std::optional<Dialect> server =
+                dialect_of_url(config.text(config.has("jdbcUrl") ? "jdbcUrl" : "url"));
+            // lint: allow(dialect) a fact about our releases, and not about the database
+            return server && to_string(*server) == "sqlserver";
+          }};
 }
 
 void register_sql(Registry& registry) {
@@ -409,7 +416,10 @@ void register_sql(Registry& registry) {
 #ifdef DROM_SQLSERVER
   registry.add(sqlserver_bean());
 #endif
-  registry.add(BeanInfo{kSqlServerSource, sqlserver_source_spec, make_sqlserver_source, {}});
+  registry.add(BeanInfo{
+      kSqlServerSource, sqlserver_source_spec, make_sqlserver_source, {}, {}, [](const Config&) {
+        return true;
+      }});
   registry.add(jdbc_bean());
   registry.add(BeanInfo{
       kPgSource, pg_source_spec, make_pg_source, {"org.postgresql.ds.PGPoolingDataSource"}});

@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "rt/route_units.hpp"
+#include "sql/quoting.hpp"
 
 namespace drom::sql {
 namespace {
@@ -12,7 +13,8 @@ namespace {
 constexpr std::array<std::string_view, 5> kQueries = {"select", "with", "values", "table", "show"};
 constexpr std::array<std::string_view, 4> kChanges = {"into", "update", "delete", "merge"};
 
-// Removes the next word from `text` and returns it in lower case; comments are skipped.
+// Removes the next word from `text` and returns it in lower case. Comments are skipped. Quoted
+// words are not, since the dialect is unknown and a change must not be missed.
 std::string take_word(std::string_view& text) {
   std::string word;
   while (!text.empty()) {
@@ -22,9 +24,10 @@ std::string take_word(std::string_view& text) {
       word += static_cast<char>(std::tolower(c));
     else if (!word.empty())
       break;
-    else if (text.starts_with("--") || text.starts_with("/*"))
-      length = text.find(c == '-' ? "\n" : "*/");
-    text.remove_prefix(std::min(length, text.size()));
+    else if (const Enclosed one = enclosed_at(text, 0, nullptr);
+             one.kind == Enclosed::Kind::comment)
+      length = one.size;
+    text.remove_prefix(length);
   }
   return word;
 }

@@ -18,44 +18,42 @@ size_t end_of(std::string_view text, std::string_view closing, size_t from) {
   return at == std::string_view::npos ? text.size() : at + closing.size();
 }
 
-size_t token_size(std::string_view text) {
-  if (text.starts_with("--")) return end_of(text, "\n", 2);
-  if (text.starts_with("/*")) return end_of(text, "*/", 2);
-  if (text[0] == '\'') return end_of(text, "'", 1);
-  size_t at = 0;
-  if (text.starts_with("E'") || text.starts_with("e'")) {
-    at = 2;
-    while (at < text.size() && (text[at] != '\'' || text.substr(at, 2) == "''"))
-      at += text[at] == '\\' || text[at] == '\'' ? 2U : 1U;
-    return std::min(at + 1, text.size());
+// A word or a dotted name, with the quotes in it; else one character.
+size_t word_size(std::string_view text, size_t begin, const Syntax* syntax) {
+  size_t at = begin;
+  while (at < text.size()) {
+    const Enclosed enclosed = enclosed_at(text, at, syntax);
+    if (enclosed.kind == Enclosed::Kind::name)
+      at += enclosed.size;
+    else if (!enclosed && (is_name_part(text[at]) || text[at] == '.' || text[at] == '$'))
+      ++at;
+    else if (enclosed.kind == Enclosed::Kind::text &&
+             is_one_of(text.substr(begin, at - begin), "e"))
+      return at + enclosed.size - begin;
+    else
+      break;
   }
-  if (text[0] == '$') {
-    at = 1;
-    while (at < text.size() && is_name_part(text[at])) ++at;
-    return text.substr(at, 1) == "$" ? end_of(text, text.substr(0, at + 1), at + 1) : at;
-  }
-  while (at < text.size() &&
-         (is_name_part(text[at]) || text[at] == '"' || text[at] == '.' || text[at] == '$'))
-    at = text[at] == '"' ? end_of(text, "\"", at + 1) : at + 1;
-  return std::max<size_t>(at, 1);
+  return std::max<size_t>(at - begin, 1);
 }
 
 }  // namespace
 
-std::vector<std::string_view> sql_tokens(std::string_view text) {
+std::vector<std::string_view> sql_tokens(std::string_view text, const Syntax* syntax) {
   std::vector<std::string_view> out;
-  while (!text.empty()) {
-    const std::string_view token = text.substr(0, token_size(text));
-    text.remove_prefix(token.size());
-    const bool blank = std::isspace(static_cast<unsigned char>(token[0])) != 0;
-    if (!blank && !token.starts_with("--") && !token.starts_with("/*")) out.push_back(token);
+  for (size_t at = 0, size = 0; at < text.size(); at += size) {
+    const Enclosed enclosed = enclosed_at(text, at, syntax);
+    size = enclosed && enclosed.kind != Enclosed::Kind::name ? enclosed.size
+                                                             : word_size(text, at, syntax);
+    const bool blank = std::isspace(static_cast<unsigned char>(text[at])) != 0;
+    if (!blank && enclosed.kind != Enclosed::Kind::comment) out.push_back(text.substr(at, size));
   }
   return out;
 }
 
-std::vector<std::vector<std::string_view>> sql_statements(std::string_view script) {
+std::vector<std::vector<std::string_view>> sql_statements(std::string_view script,
+                                                          const Syntax* syntax) {
   std::vector<std::vector<std::string_view>> out(1);
-  for (const std::string_view token : sql_tokens(script)) {
+  for (const std::string_view token : sql_tokens(script, syntax)) {
     if (token == ";")
       out.emplace_back();
     else

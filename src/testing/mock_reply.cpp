@@ -4,6 +4,7 @@
 
 #include "config/option_value.hpp"
 #include "model/typed_body.hpp"
+#include "spi/delivery_semantics.hpp"
 
 namespace drom::text_test {
 namespace {
@@ -43,7 +44,8 @@ std::vector<std::string> spellings_of(const Endpoint& endpoint, const ComponentI
   return out;
 }
 
-MockReply::MockReply(MockScript script, const ComponentInfo& component, const Config& config)
+MockReply::MockReply(MockScript script, Endpoint& real, const ComponentInfo& component,
+                     const Config& config)
     : script_(std::move(script)) {
   const ConfigSpec spec = component.spec();
   if (std::ranges::count(spec.options, "okStatusCodeRange", &OptionSpec::name) == 0) return;
@@ -56,11 +58,8 @@ MockReply::MockReply(MockScript script, const ComponentInfo& component, const Co
   if (!typed)
     script_.headers.set("Content-Type",
                         script_.reply->is_text() ? "text/plain" : "application/json");
-  // An endpoint with paging answers with items, not with their JSON.
-  const auto is_paging = [](const auto& one) {
-    return one.first == "paging" && one.second.starts_with('#');
-  };
-  if (script_.reply->is_list() && std::ranges::any_of(config.extra(), is_paging)) return;
+  const auto* const modelled = interface_of<Modelled>(real);
+  if (script_.reply->is_list() && modelled && modelled->semantics().answers_items) return;
   script_.reply = received_body(Bytes(script_.reply->to_text()), "");
 }
 

@@ -13,7 +13,8 @@ std::vector<std::string> spellings_of(const Endpoint& endpoint, const ComponentI
 
 class MockReply {
  public:
-  MockReply(MockScript script, const ComponentInfo& component, const Config& config);
+  MockReply(MockScript script, Endpoint& real, const ComponentInfo& component,
+            const Config& config);
 
   const MockScript& script() const { return script_; }
   // `status` replaces that of the script, unless it is 0. `attempt` is null without a resilience policy.

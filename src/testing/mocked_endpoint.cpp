@@ -11,8 +11,9 @@ namespace {
 
 class Answers {
  public:
-  Answers(Mocking mocking, const ComponentInfo& component, const Config& config)
-      : reply_(std::move(mocking.script), component, config), mocks_(std::move(mocking.mocks)) {}
+  Answers(Mocking mocking, Endpoint& real, const ComponentInfo& component, const Config& config)
+      : reply_(std::move(mocking.script), real, component, config),
+        mocks_(std::move(mocking.mocks)) {}
 
   bool has_reply() const { return reply_.script().reply.has_value(); }
 
@@ -130,7 +131,7 @@ std::unique_ptr<Endpoint> mocked_endpoint(std::unique_ptr<Endpoint> real, Mockin
                                           BuildContext& context) {
   std::function<void()> on_transactions = std::move(mocking.on_transactions);
   mocking.script.name = real->uri();  // for the texts of errors
-  auto answers = std::make_shared<const Answers>(std::move(mocking), component, config);
+  auto answers = std::make_shared<const Answers>(std::move(mocking), *real, component, config);
   return std::make_unique<MockedEndpoint>(std::move(real), std::move(answers),
                                           std::move(on_transactions), context);
 }

@@ -19,6 +19,7 @@
 #include "rt/real_clock.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
 #include "support/harness.hpp"
+#include "support/slowdown.hpp"
 #include "support/sqlserver_fixture.hpp"
 #if __has_include("sql/postgres/postgres_database.hpp")
 #include "sql/postgres/postgres_database.hpp"
@@ -138,9 +139,9 @@ class SqlFixture : public ::testing::Test {
     return rows.rows.empty() ? -1 : rows.rows[0][0].to_int().value_or(-1);
   }
 
-  // Lets everything go on until `done`, at most ten seconds.
+  // Lets everything go on until `done`; false if that takes too long.
   bool until(const std::function<bool()>& done, milliseconds limit = std::chrono::seconds(10)) {
-    const SteadyTime deadline = clock->steady() + limit;
+    const SteadyTime deadline = clock->steady() + slowed(limit);
     while (!done()) {
       if (clock->steady() >= deadline) return false;
       harness.run(clock->sleep(milliseconds(2)));

@@ -142,6 +142,8 @@ class Exchange {
   std::shared_ptr<Completions> completions;
   std::shared_ptr<const Attachment> attachments;
   const std::string* from_route = nullptr;  // the id of the first route; owned by the plan
+  // The source cannot rule out that another process, or an earlier one, has run this message.
+  bool redelivered = false;
 
  private:
   friend class ParsedBody;

@@ -87,6 +87,7 @@ struct ComponentInfo {
       false;  // set by add(): the scheme had another component, whose alias does not hold
   // True if a computed URI with these options sends the body only when it delivers a stored message.
   bool (*leaves_body)(const std::vector<std::string>& options) = nullptr;
+  bool only_shows = false;  // as StepTraits::only_shows
 
   bool stays_in_process() const { return calls_route || stands_in || in_process != InProcess::no; }
 };
@@ -135,6 +136,7 @@ struct StepTraits {
   bool copies = false;       // as Registry::allow_copies()
   bool never_waits = false;  // but for its children or its target. It goes without saying if pure
   bool keeps_body = false;   // it passes the body on, and reads it only in its options and children
+  bool only_shows = false;   // it shows the message to a person, and so needs no reply of a send
 };
 
 struct StepInfo {
@@ -169,6 +171,8 @@ struct BeanInfo {
   std::vector<std::string> aliases;  // equivalent Java class names
   // The options that the arguments of the Java constructor stand for, in order.
   std::vector<std::string> constructor = {};
+  // As ComponentInfo::stubbed_by_star, for a bean with these options. Null: never.
+  bool (*stubbed_by_star)(const Config& config) = nullptr;
 };
 
 // What a registry holds under a name.

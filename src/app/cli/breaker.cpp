@@ -22,8 +22,10 @@ int ask(operate::Where where, const std::string& page, const std::string& order,
         std::string& body) {
   if (where.is_database())
     return operate::fail({ErrorKind::config, "--url names no port", "write http://HOST:PORT"});
-  if (where.url.empty() && where.process.empty() && admin::local_engines().empty())
+  if (where.url.empty() && where.process.empty() && admin::local_engines().empty()) {
     where.url = "http://127.0.0.1:9876";
+    operate::note("asking " + where.url);
+  }
   where.needs_token = false;
   int code = kFailed;
   const std::unique_ptr<operate::Client> client = operate::connect_one(where, code);

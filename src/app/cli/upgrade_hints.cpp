@@ -16,18 +16,24 @@ struct ReleaseChange {
 };
 
 constexpr ReleaseChange kReleaseChanges[] = {
+    {"0.3.0", "httpMethod=DELETE", "", "", "",
+     "a 404 or 410 for a stored message counts as done if, and only if, it can be a repeat"},
+    {"0.3.0", "uri=xslt:", "", "booleanParameters=", "",
+     "a Boolean parameter is a string if the sheet compares it, and else a Boolean"},
+    {"0.3.0", "format=mapped|format=debezium", "", "changedRows=", "",
+     "a row that changes while its route runs is marked; changedRows=new sends it again"},
     {"0.2.0", "<toD>", "?${|&${", "", "",
      "a computed query holds no options if the step has written ones; move them under `parameters`"},
-    {"0.2.0", "uri=nats:|replyTimeout=|requestTimeout=", "<to>|<toD>", "InOnly|jetstream",
+    {"0.3.0", "uri=nats:|replyTimeout=|requestTimeout=", "<to>|<toD>", "InOnly|jetstream",
      "<transacted>|<sagaStep>",
-     "a request is sent before the commit; `pattern: InOnly` makes it wait"},
+     "a request is sent before the commit if a step other than `log` reads its reply; "
+     "`pattern: InOnly` makes it wait"},
     {"0.2.0", "sentPolicy=archive", "", "", "",
      "add a new column to the archive first, or the relay waits"},
     {"0.2.0", "<sagaWait>", "", "", "<multicast>|<split>",
      "its variable keeps the signal after the parallel steps"},
     {"0.2.0", "<setProperty>", "name=SagaInput|name=SagaResults", "", "",
      "this property hides the saga's own"},
-    {"0.2.0", "httpMethod=DELETE", "", "", "", "a 404 or 410 for a stored message counts as done"},
     {"0.2.0", "name=Nats-Msg-Id|name=JMSMessageID", "", "", "",
      "this header names the message, so it must be unique"},
     {"0.1.0", "maximumDeliveries=|moveFailed=", "", "", "",

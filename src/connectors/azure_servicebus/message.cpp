@@ -6,6 +6,7 @@
 #include "model/spare_headers.hpp"
 #include "model/typed_body.hpp"
 #include "net/amqp/type_names.hpp"
+#include "spi/call_id.hpp"
 #include "spi/header_types.hpp"
 #include "spi/kept_form.hpp"
 #include "spi/with_call_ids.hpp"
@@ -236,6 +237,10 @@ Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope
   for (size_t i = 0; i < count; ++i) {
     wire.message_id = Data::string(list ? id + "#" + std::to_string(i) : id);
     wire.content_type = type;
+    if (const std::string event = item_event_id(exchange.message, i); !event.empty())
+      for (size_t at = 0; at + 1 < wire.properties.items.size(); at += 2)
+        if (wire.properties.items[at].bytes == kEventId)
+          wire.properties.items[at + 1] = Data::string(event);
     wire.body[0] = Data::binary(bytes_of(list ? (*list)[i] : body, wire.content_type));
     out.items.push_back({wire.message_id.bytes, amqp::encode(wire)});
     total += out.items.back().bytes.size();

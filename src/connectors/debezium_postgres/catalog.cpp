@@ -12,8 +12,6 @@
 namespace drom::capture {
 namespace {
 
-using sql::integer;
-
 constexpr const char* kPublication = R"(SELECT pg_current_snapshot()::text, p.oid, p.pubviaroot,
   concat(CASE WHEN p.pubinsert THEN 'c' END, CASE WHEN p.pubupdate THEN 'u' END,
     CASE WHEN p.pubdelete THEN 'd' END, CASE WHEN p.pubtruncate THEN 't' END), quote_ident(current_user),
@@ -85,7 +83,7 @@ const List& list_in(const Value& value) {
 struct Listed {
   bool is_below(const std::set<int64_t>& tables) const {
     return std::ranges::any_of(ancestors,
-                               [&](const Value& id) { return tables.contains(integer(id)); });
+                               [&](const Value& up) { return tables.contains(sql::integer(up)); });
   }
   int64_t id = 0;
   std::string schema, name;
@@ -108,19 +106,19 @@ class Surveyor {
     const bool only_adds = options.skips('u') && options.skips('d');
     operations_ = !publication_.is_null() ? publication[3].to_text() : only_adds ? "ct" : "cudt";
     for (const List& row : tables.rows) {
-      Listed one{integer(row[0]),       row[1].to_text(), row[2].to_text(),
+      Listed one{sql::integer(row[0]),  row[1].to_text(), row[2].to_text(),
                  row[3] == Value(true), list_in(row[4]),  row[5]};
       if (one.published.is_object()) published_.insert(one.id);
       if (options.captures(one.schema, one.name)) listed_.emplace(one.id, std::move(one));
     }
     for (const auto& [id, one] : listed_) {
       captured.insert(id);
-      for (const Value& ancestor : one.ancestors) split_.insert(integer(ancestor));
+      for (const Value& ancestor : one.ancestors) split_.insert(sql::integer(ancestor));
     }
   }
 
   void take(const List& details) {
-    const Listed& listed = listed_.at(integer(details[0]));
+    const Listed& listed = listed_.at(sql::integer(details[0]));
     // Its rows come under the name of its root, or under those of its partitions.
     if (!listed.published.is_object() &&
         (via_root_ ? listed.is_below(captured) : split_.contains(listed.id)))
@@ -222,8 +220,8 @@ class Surveyor {
       if (names && std::ranges::count(list_in(*names), column[0]) == 0) continue;
       table.columns.push_back({column[0].to_text(), column[3].to_text()});
       relation.columns.push_back(column[0].to_text());
-      relation.types.push_back(static_cast<unsigned>(integer(column[1])));
-      relation.modifiers.push_back(static_cast<int32_t>(integer(column[2])));
+      relation.types.push_back(static_cast<unsigned>(sql::integer(column[1])));
+      relation.modifiers.push_back(static_cast<int32_t>(sql::integer(column[2])));
     }
     return table;
   }
@@ -354,9 +352,9 @@ async<Result<ShapePtr>> describe(sql::Database& database, const Options& options
   if (!found) co_return found.error();
   std::map<int64_t, Type> types;
   for (const List& row : found->front().rows)
-    types[integer(row[0])] = {
-        row[4] == Value(true) ? kHstore : static_cast<uint32_t>(integer(row[1])),
-        static_cast<int32_t>(integer(row[2])), row[3] == Value(true)};
+    types[sql::integer(row[0])] = {
+        row[4] == Value(true) ? kHstore : static_cast<uint32_t>(sql::integer(row[1])),
+        static_cast<int32_t>(sql::integer(row[2])), row[3] == Value(true)};
   const List& facts = found->back().rows.at(0);
   auto shape = std::make_shared<Shape>();
   shape->id = relation.id;

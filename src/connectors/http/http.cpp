@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "connectors/http/delete_log.hpp"
 #include "connectors/http/file_body.hpp"
 #include "connectors/http/outgoing.hpp"
 #include "connectors/http/paged_producer.hpp"
@@ -49,19 +50,6 @@ bool refuses_for_good(int status) {
   return status >= 400 && status <= 499 && status != 409 && !says_later(status);
 }
 
-std::string_view explain(LostBody why) {
-  switch (why) {
-    case LostBody::bridged_method:
-      return " takes its method from the incoming request, and the body is not sent: say httpMethod";
-    case LostBody::empty_answer:
-      return " is called with GET, because an empty answer has replaced the body: give the earlier call variableReceive, or say httpMethod";
-    case LostBody::redirect:
-      return " has redirected a POST, which goes on as GET without the body: name the new target";
-    default:
-      return " has a query, which makes the method GET, and the body is not sent: say httpMethod";
-  }
-}
-
 class HttpProducer final : public Producer,
                            public RemoteCall,
                            public BoundedCall,
@@ -76,6 +64,7 @@ class HttpProducer final : public Producer,
                            .message_ids = false}),
         shard_(context.shard()),
         spans_(SpanExport::of(context)),
+        deletes_(context.shared<DeleteLog>(std::make_shared<DeleteLog>)),
         client_(std::move(client)),
         lane_(std::move(lane)),
         options_(std::move(options)),
@@ -177,7 +166,14 @@ class HttpProducer final : public Producer,
       Result<void> opened = co_await open_files(exchange, *out, sink, scope);
       if (!opened) co_return opened;
     }
+    const std::string deleted = out->method == "DELETE" && delivery_of(exchange, scope).ends_message
+                                    ? service() + out->path
+                                    : "";
+    const size_t sent_before = course.record.sent;
     Result<Response> response = co_await send(*out, exchange.message, course, scope);
+    if (!deleted.empty() && course.record.sent > sent_before &&
+        !(response && refuses_for_good(response->status)))
+      deletes_.note(deleted, true);
     course.note_result(response);
     report_lost_body(out->lost_body, scope);
     keep_from_callers(exchange.message.headers);
@@ -192,7 +188,10 @@ class HttpProducer final : public Producer,
       path = std::move(*kept);
       if (sink->decoded()) forget_coding(response->headers);
     }
-    if (is_gone_already(*out, response->status, exchange, course, scope)) {
+    const int status = response->status;
+    const bool missing =
+        out->method == "DELETE" && (status == 404 || status == 410) && !options_.is_ok(status);
+    if (missing && is_gone_already(deleted, status, exchange, course, scope)) {
       take(exchange, std::move(*response));
     } else if (!options_.is_ok(response->status) && course.of_policy) {
       fail_attempt(exchange, std::move(*response), *course.of_policy, scope);
@@ -204,6 +203,8 @@ class HttpProducer final : public Producer,
     } else {
       take(exchange, std::move(*response));
     }
+    if (missing && !deleted.empty() && exchange.failed() && exchange.error->hint.empty())
+      exchange.error->hint = DeleteLog::kFirstMissHint + std::to_string(status);
     if (!path.empty() && exchange.running()) {
       exchange.message.body = Value(std::move(path));
       exchange.message.stream = nullptr;
@@ -212,12 +213,10 @@ class HttpProducer final : public Producer,
     co_return Result<void>();
   }
 
-  // A repeated DELETE finds nothing. A stored message can have been sent before a crash.
-  bool is_gone_already(const Outgoing& out, int status, const Exchange& exchange,
+  // A repeated DELETE finds nothing.
+  bool is_gone_already(const std::string& deleted, int status, const Exchange& exchange,
                        const Course& course, const Scope& scope) {
-    if (out.method != "DELETE" || (status != 404 && status != 410) || options_.is_ok(status))
-      return false;
-    if (course.record.sent < 2 && !delivery_of(exchange, scope).ends_message) return false;
+    if (!deletes_.is_repeat(deleted, course.record.sent > 1, exchange.redelivered)) return false;
     if (!std::exchange(told_of_gone_, true))
       scope.log.warn(
           scope.route,
@@ -413,6 +412,7 @@ class HttpProducer final : public Producer,
 
   Shard shard_;
   const SpanExport& spans_;
+  DeleteLog& deletes_;
   std::shared_ptr<HttpClient> client_;
   std::shared_ptr<Lane> lane_;  // null: no body is a file
   ProducerOptions options_;
@@ -428,7 +428,9 @@ class HttpEndpoint final : public Endpoint, public Modelled, public Examined, pu
   HttpEndpoint(BuildContext& context, ProducerOptions options)
       : context_(context), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
-  DeliverySemantics semantics() const override { return {.answers_with_status = true}; }
+  DeliverySemantics semantics() const override {
+    return {.answers_with_status = true, .answers_items = options_.paging != nullptr};
+  }
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);

@@ -85,11 +85,26 @@ TEST_F(HttpDelivery, AValueStaysInItsSegmentWithEscapeSlashes) {
   EXPECT_EQ(got(1, "CamelHttpPath"), Texts{"/got/a%2Fb"});
 }
 
-TEST_F(HttpDelivery, ADeleteThatFindsNothingEndsAStoredMessageAndFailsAnyOther) {
-  route("platform-http:/gone",
-        "{to: 'mock:gone'}, {setHeader: {name: CamelHttpResponseCode, constant: 404}}");
+TEST_F(HttpDelivery, AFirstDeleteThatFindsNothingFails) {
+  route("platform-http:/gone", "{setHeader: {name: CamelHttpResponseCode, constant: 404}}");
+  yaml +=
+      "- errorHandler: {deadLetterChannel: {deadLetterUri: 'mock:dead', redeliveryPolicy: "
+      "{maximumRedeliveries: 2, redeliveryDelay: 0}}}\n";
   route("outbox:events", "{to: '@/gone?httpMethod=DELETE'}, {log: deleted}");
-  route("direct:in", "{to: '@/gone?httpMethod=DELETE'}");
+  route("seda:work?durable=true", "{to: '@/gone?httpMethod=DELETE'}, {log: deleted}");
+  start();
+  send("outbox:events", "a");
+  send("seda:work?durable=true", "b");
+  EXPECT_EQ(got(2, "", "dead").size(), 2U);
+  EXPECT_FALSE(log->contains("deleted"));
+}
+
+TEST_F(HttpDelivery, ARepeatedDeleteThatFindsNothingEndsAStoredMessageAndFailsAnyOther) {
+  route("platform-http:/gone",
+        "{setHeader: {name: CamelHttpResponseCode, simple: \"${variable.global:status} ?: 500\"}}, "
+        "{setVariable: {name: 'global:status', constant: 404}}");
+  route("outbox:events", "{to: '@/gone?httpMethod=DELETE&maxRetries=0'}, {log: deleted}");
+  route("direct:in", "{to: '@/gone?httpMethod=DELETE&maxRetries=0'}");
   start();
   send("outbox:events", "order");
   EXPECT_TRUE(engine.drive_until([&] { return log->contains("deleted"); }, milliseconds(120'000)));

@@ -399,4 +399,17 @@ Redirected redirect(const Response& response, Outgoing& out) {
   return Redirected::yes;
 }
 
+std::string_view explain(LostBody why) {
+  switch (why) {
+    case LostBody::bridged_method:
+      return " takes its method from the incoming request, and the body is not sent: say httpMethod";
+    case LostBody::empty_answer:
+      return " is called with GET, because an empty answer has replaced the body: give the earlier call variableReceive, or say httpMethod";
+    case LostBody::redirect:
+      return " has redirected a POST, which goes on as GET without the body: name the new target";
+    default:
+      return " has a query, which makes the method GET, and the body is not sent: say httpMethod";
+  }
+}
+
 }  // namespace drom::http

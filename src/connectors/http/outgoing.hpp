@@ -36,6 +36,8 @@ struct Outgoing {
   bool credentials = true;           // false after a redirect to another host
 };
 
+// The text of a warning, to follow the endpoint's URI.
+std::string_view explain(LostBody why);
 // `exchange` must keep its message while the request is in flight. Errors: data, from the
 // expressions of the options.
 Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& exchange,

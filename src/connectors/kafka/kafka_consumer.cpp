@@ -196,6 +196,7 @@ class KafkaConsumer final : public Consumer, public HoldAware, public Redeliveri
       Exchange& exchange = batch.emplace_back();
       fill(exchange, record_of(one), reader);
       exchange.delivery = one.handle;
+      exchange.redelivered = subscription_.may_have_run(one.partition, record_of(one));
       // Records without a key are ordered by partition if processing is concurrent. Transactions
       // always are, because they commit consecutive offsets.
       const bool transactional = transactions_->wanted();
@@ -251,6 +252,9 @@ class KafkaConsumer final : public Consumer, public HoldAware, public Redeliveri
     message.body = Value(std::move(bodies));
     Exchange exchange(std::move(message));
     exchange.delivery = kBatchBit | ++last_batch_;
+    exchange.redelivered = std::ranges::any_of(taken, [this](const PartitionWindow::Taken& one) {
+      return subscription_.may_have_run(one.partition, record_of(one));
+    });
     const bool transactional = transactions_->wanted();
     // The next batch can repeat a key, so batches run in sequence.
     if (keyed || transactional) exchange.sequence = "batch";

@@ -1,5 +1,7 @@
 // kafka: against librdkafka's own mock cluster, which can be told to fail. No server is needed.
 #include "connectors/kafka/test/kafka_fixture.hpp"
+#include "spi/capabilities.hpp"
+#include "spi/kept_form.hpp"
 // Must come after rdkafka.h.
 #include <librdkafka/rdkafka_mock.h>
 
@@ -204,6 +206,26 @@ TEST_F(KafkaMock, AStepChoosesThePartitionByCamelsHeader) {
   EXPECT_FALSE(fails("CamelKafkaPartitionKey", HeaderOrigin::parameter));
   EXPECT_TRUE(fails("CamelKafkaPartitionKey", HeaderOrigin::route));
   EXPECT_TRUE(fails("kafka.PARTITION_KEY", HeaderOrigin::route));
+}
+
+TEST_F(KafkaMock, EachItemOfACapturedListHasAnEventIdOfItsOwn) {
+  Producer& to = producer(name, {});
+  Consumer& from = source();
+  Values ids;
+  for (const bool captured : {true, false}) {
+    Exchange exchange = with_body(List{"tea", "milk"});
+    exchange.message.headers.set("eventId", "e");
+    if (captured) interface_of<KeptForm>(to)->prepare_to_keep(exchange.message);
+    ASSERT_TRUE(restore_body(exchange.message).ok());
+    ASSERT_TRUE(send(to, std::move(exchange)).running());
+    for (int i = 0; i < 2; ++i) {
+      std::optional<Exchange> one = next(from);
+      ASSERT_TRUE(one);
+      ids.emplace_back(one->message.headers.text("eventId"));
+      settle(from, std::move(*one));
+    }
+  }
+  EXPECT_EQ(ids, (Values{"e", "e-1", "e", "e"}));
 }
 
 TEST_F(KafkaMock, ATransactionThatTookTooLongIsToldAsThat) {

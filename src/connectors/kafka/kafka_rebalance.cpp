@@ -180,7 +180,7 @@ void Subscription::take_over(rd_kafka_topic_partition_list_t* list) {
     const Partition id = id_of(list->elems[i].topic, list->elems[i].partition);
     window_.assign(id);
     known_[id].begun = false;
-    known_[id].read_until_ms =
+    known_[id].assigned_ms = known_[id].read_until_ms =
         std::chrono::floor<milliseconds>(s_.clock.wall().time_since_epoch()).count();
     client_->watch_cluster(settings_, known_[id].topic, s_.log);
     if (known_[id].paused) resting.push_back(id);

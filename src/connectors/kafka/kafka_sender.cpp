@@ -5,6 +5,8 @@
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "rt/lane.hpp"
+#include "spi/call_id.hpp"
+#include "spi/kept_form.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -116,6 +118,11 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
       }
       HeadersPtr own =
           at + 1 == count ? std::move(headers) : HeadersPtr(rd_kafka_headers_copy(headers.get()));
+      if (const std::string id = item_event_id(*message, at); !id.empty()) {
+        const std::string name(kEventId);
+        rd_kafka_header_remove(own.get(), name.c_str());
+        rd_kafka_header_add(own.get(), name.c_str(), -1, id.data(), std::ssize(id));
+      }
       while (!try_put(record, own, target)) co_await space_.wait(s_.clock, kRoomWait);
     }
   }

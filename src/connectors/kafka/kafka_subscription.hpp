@@ -43,6 +43,11 @@ class Subscription {
   void unblock(uint64_t handle);
   // True if reading has stopped until records in flight are settled.
   bool stalled() const;
+  // True if the group had read the partition before this member got it, and the record is that old.
+  bool may_have_run(PartitionWindow::Partition partition, const rd_kafka_message_t& record) const {
+    const Known& known = known_[partition];
+    return known.start >= 0 && rd_kafka_message_timestamp(&record, nullptr) <= known.assigned_ms;
+  }
   bool is_full() const;
   void settle(uint64_t handle, PartitionWindow::Fate fate, const Error* error,
               SteadyTime not_before = SteadyTime::min());
@@ -77,7 +82,8 @@ class Subscription {
     int64_t position = -1;      // the last position, if not placed
     int64_t start = -1;         // where reading began
     int64_t read_until_ms = 0;  // the time of the last record, else of the assignment
-    uint64_t rewind = 0;        // the running rewind(); 0: none
+    int64_t assigned_ms = 0;
+    uint64_t rewind = 0;  // the running rewind(); 0: none
   };
 
   async<> pump();

@@ -215,6 +215,7 @@ Result<std::unique_ptr<Endpoint>> make_log(const Config& config, BuildContext& c
 void register_log_connector(Registry& registry) {
   ComponentInfo info{"log", log_spec, make_log};
   info.in_process = InProcess::yes;
+  info.only_shows = true;
   registry.add(std::move(info));
   registry.allow_copies(PartKind::component, "log");
 }

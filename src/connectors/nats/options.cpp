@@ -185,6 +185,7 @@ Result<void> read_server(const Config& config, BuildContext& context, Server& ou
   out.shuffles = !config.flag("noRandomizeServers");
   out.connect_timeout = config.duration("connectionTimeout");
   out.timeout = config.duration("requestTimeout");
+  out.names_timeout = config.given("requestTimeout");
   out.ping_interval = config.duration("pingInterval");
   out.pings_max = static_cast<int>(config.integer("maxPingsOut"));
   const Address& first = out.addresses.front();

@@ -25,6 +25,7 @@ struct ServerSettings {
   std::string seed_file;
   milliseconds connect_timeout{};
   milliseconds timeout{};  // of a request
+  bool names_timeout = false;
   milliseconds ping_interval{};
   int pings_max = 0;
   bool user_in_url = false;

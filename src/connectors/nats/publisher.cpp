@@ -193,7 +193,9 @@ Result<std::unique_ptr<Producer>> make_publisher(const Options& options, BuildCo
        .scope = "nats:" + options.subject,
        .limits = kLimits,
        .waits_for_commit = options.transacted,
-       .asks = !options.jetstream,
+       .asks = options.jetstream              ? SendTraits::Asks::no
+               : options.server.names_timeout ? SendTraits::Asks::yes
+                                              : SendTraits::Asks::assumed,
        .id_header = kIdField,
        .publisher = std::make_shared<NatsPublisher>(options, context.shard(), link)},
       context);

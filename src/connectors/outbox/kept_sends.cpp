@@ -153,9 +153,9 @@ ConfigSpec send_captured_spec() {
 }
 
 Step make_send_captured(const StepSpec&, const Config&, BuildContext& context) {
-  return Step(
-      std::make_unique<SendCaptured>(SendTargets::of(context), Places::of(context).computed_send(),
-                                     Deliveries::add_way(context, {.chooses_server = true})));
+  return Step(std::make_unique<SendCaptured>(
+      SendTargets::of(context), Places::of(context).computed_send(),
+      Deliveries::add_way(context, {.chooses_server = true, .written_server = true})));
 }
 
 }  // namespace

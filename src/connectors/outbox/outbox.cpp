@@ -287,6 +287,12 @@ Result<OutboxOptions> read_options(const Config& config) {
                                    options.policy.ordering == Ordering::total))
     return Error(ErrorKind::config, "fairBy needs our own table, mode=claim and no total order",
                  "remove fairBy");
+  if (config.text("changedRows") == "same") options.changed_row = ChangedRow::same;
+  if (config.text("changedRows") == "new") options.changed_row = ChangedRow::other;
+  if (config.given("jsonPayload")) options.json_as_text = config.text("jsonPayload") == "text";
+  if (options.json_as_text && (options.foreign || options.mode != Mode::claim))
+    return Error(ErrorKind::config, "jsonPayload needs our own table and mode=claim",
+                 "remove it, and convert the body with `marshal` or `unmarshal`");
   options.retry_dead = config.duration("retryDead");
   options.standbys_min = config.integer("minStandbys");
   options.retention = config.duration("sentRetention");

@@ -193,6 +193,19 @@ std::vector<OptionSpec> relay_part() {
            "A header of the events. A backlog with one value of it does not delay the events with "
            "other values, even those of the same key.",
        .example = "customer"},
+      {.name = "changedRows",
+       .type = OptionType::enumeration,
+       .doc = "What a row is that has changed while its route ran: the same event, which is "
+              "marked, or a new one, which is sent again. With compare it is a new one only if its "
+              "event id differs, or two of its time of creation, its key and its contents.",
+       .fallback = "compare",
+       .values = {"compare", "same", "new"}},
+      {.name = "jsonPayload",
+       .type = OptionType::enumeration,
+       .doc = "The body of an event whose payload column has the PostgreSQL type json or jsonb. "
+              "Without the option it is the document, and for tenants the text.",
+       .example = "text",
+       .values = {"document", "text"}},
       {.name = "retryDead",
        .type = OptionType::duration,
        .doc = "How often dead events get one more attempt, until they expire; 0 means never.",

@@ -93,6 +93,7 @@ class QueueSubscription final : public broker::Subscription {
         auto one = std::make_shared<Unacked>();
         one->wire = std::move(wire);
         one->since = now;
+        one->redelivered = one->is_redelivered();
         out.push_back(std::move(one));
       }
       if (!out.empty()) break;
@@ -135,7 +136,6 @@ class QueueSubscription final : public broker::Subscription {
       const int64_t rounds =
           limited() ? 0 : std::min(q_->failed_in_row / options_.prefetch, kRoundsMax);
       one.earlier_attempts = std::max(one.earlier_deliveries(), rounds);
-      one.redelivered = one.is_redelivered();
       one.fingerprint =
           message_number(one.message_id()) ^ message_number(one.wire.message.body.raw());
     }

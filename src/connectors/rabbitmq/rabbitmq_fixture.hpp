@@ -15,6 +15,7 @@
 #include "generated/plugins.hpp"
 #include "rt/real_clock.hpp"
 #include "support/endpoints.hpp"
+#include "support/slowdown.hpp"
 
 namespace drom::testing {
 
@@ -225,9 +226,9 @@ class RabbitTest : public ::testing::Test {
       receipts.push_back(Receipt{std::move(exchange), Outcome::done});
     EXPECT_TRUE(harness.run(consumer.settle(std::move(receipts))).ok());
   }
-  // Lets everything go on until `done`, at most twenty seconds.
+  // Lets everything go on until `done`; false if that takes too long.
   bool until(const std::function<bool()>& done) {
-    const SteadyTime deadline = clock->steady() + std::chrono::seconds(20);
+    const SteadyTime deadline = clock->steady() + slowed(std::chrono::seconds(20));
     while (!done()) {
       if (clock->steady() >= deadline) return false;
       harness.run(clock->sleep(milliseconds(5)));

@@ -8,6 +8,7 @@
 #include "spi/alias.hpp"
 #include "spi/endpoint_support.hpp"
 #include "sql/data_source.hpp"
+#include "sql/quoting.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -24,12 +25,12 @@ class TemplateBinder {
         if (!bare_value()) return std::nullopt;
       } else if (rest_.starts_with('\'')) {
         quoted_value();
-      } else if (rest_.starts_with('"') || rest_.starts_with('`')) {
-        const std::string_view name = take(end_of(rest_.substr(0, 1)));
-        if (name.find("${") != std::string_view::npos) return std::nullopt;
-        out_ += name;
-      } else if (rest_.starts_with("--") || rest_.starts_with("/*")) {
-        out_ += take(end_of(rest_[0] == '-' ? "\n" : "*/"));
+      } else if (const sql::Enclosed found = sql::enclosed_at(rest_, 0, nullptr);
+                 found && found.kind != sql::Enclosed::Kind::text) {
+        const std::string_view kept = take(found.size);
+        if (found.kind == sql::Enclosed::Kind::name && kept.find("${") != std::string_view::npos)
+          return std::nullopt;
+        out_ += kept;
       } else {
         out_ += take(1);
       }
@@ -42,9 +43,6 @@ class TemplateBinder {
     const std::string_view out = rest_.substr(0, count);
     rest_.remove_prefix(out.size());
     return out;
-  }
-  size_t end_of(std::string_view closer) const {
-    return std::min(rest_.find(closer, 1), rest_.size()) + closer.size();
   }
   std::string_view take_expression() {
     size_t size = 2;

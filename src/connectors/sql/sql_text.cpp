@@ -3,6 +3,7 @@
 #include "config/simple_text.hpp"
 #include "connectors/sql/sql_spelling.hpp"
 #include "drom/model/headers.hpp"
+#include "sql/quoting.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -15,7 +16,7 @@ class Parser {
 
   Result<SqlText> parse() {
     while (at_ < text_.size()) {
-      if (skip_quoted()) continue;
+      if (skip_quoted() != sql::Enclosed::Kind::none) continue;
       if (options_.named && named_marker()) {
         Result<void> parsed = parse_named();
         if (!parsed) return std::move(parsed.error());
@@ -45,16 +46,16 @@ class Parser {
     while (at_ < text_.size()) {
       const size_t begin = at_;
       const char c = text_[at_];
-      const bool quoted = skip_quoted();
+      const sql::Enclosed::Kind kind = skip_quoted();
+      const bool quoted = kind != sql::Enclosed::Kind::none;
       const bool number = c >= '0' && c <= '9';
       if (!quoted) ++at_;
       while (!quoted && (is_word(c) || c == '$') && at_ < text_.size() &&
              (is_word(text_[at_]) || (number && text_[at_] == '.')))
         ++at_;
-      const bool name = c == '`' || c == '[' || (c == '"' && syntax().quote == '"');
-      if (is_blank(c) || (quoted && (c == '-' || c == '/'))) {
+      if (is_blank(c) || kind == sql::Enclosed::Kind::comment) {
         if (!out.empty() && out.back() != ' ') out += ' ';
-      } else if (number || (quoted && !name)) {
+      } else if (number || kind == sql::Enclosed::Kind::text) {
         if (!out.ends_with('?')) out += '?';
       } else {
         out += text_.substr(begin, at_ - begin);
@@ -71,70 +72,23 @@ class Parser {
                  std::move(hint));
   }
 
-  void copy_until(size_t end) {
-    end = std::min(end, text_.size());
-    piece_ += text_.substr(at_, end - at_);
-    at_ = end;
-  }
-  // The position after the next `mark`, or the end.
-  size_t after(std::string_view mark, size_t from) const {
-    const size_t found = text_.find(mark, from);
-    return found == std::string_view::npos ? text_.size() : found + mark.size();
-  }
-
   const sql::Syntax& syntax() const { return sql::Syntax::of(options_.dialect); }
 
   void doubt(std::optional<SqlDoubt> found) {
     if (found) out_.doubts.push_back(std::move(*found));
   }
 
-  // A doubled quote is treated as two adjacent strings, which has the same effect.
-  bool skip_quoted() {
-    const char c = text_[at_];
-    const std::string_view rest = text_.substr(at_);
-    if (c == '\'' || (c == '"' && syntax().quote != '"')) {
-      const bool escapes = syntax().backslash_escapes ||
-                           (at_ > 0 && (text_[at_ - 1] == 'E' || text_[at_ - 1] == 'e') &&
-                            (at_ == 1 || !is_word(text_[at_ - 2])));
-      size_t end = at_ + 1;
-      while (end < text_.size() && text_[end] != c) end += escapes && text_[end] == '\\' ? 2 : 1;
-      doubt(quoted_parameter(text_.substr(at_, end - at_)));
-      copy_until(end + 1);
-      return true;
-    }
-    if (c == '"' || c == '`' || (c == '[' && syntax().bracket_names)) {
-      copy_until(after(c == '[' ? "]" : std::string_view(&c, 1), at_ + 1));
-      return true;
-    }
-    if (rest.starts_with("--")) {
-      copy_until(after("\n", at_));
-      return true;
-    }
-    if (rest.starts_with("/*")) {
-      copy_until(comment_end());
-      return true;
-    }
-    if (c == '$' && (at_ == 0 || !is_word(text_[at_ - 1]))) {  // PostgreSQL: $tag$ ... $tag$
-      size_t end = at_ + 1;
-      if (end < text_.size() && text_[end] >= '0' && text_[end] <= '9') return false;
-      while (end < text_.size() && is_word(text_[end])) ++end;
-      if (end >= text_.size() || text_[end] != '$') return false;
-      copy_until(after(text_.substr(at_, end + 1 - at_), end + 1));
-      return true;
-    }
-    return false;
-  }
-
-  size_t comment_end() const {  // they nest in PostgreSQL
-    int depth = 0;
-    for (size_t i = at_; i + 1 < text_.size(); ++i) {
-      const std::string_view two = text_.substr(i, 2);
-      if (two == "/*") ++depth;
-      if (two == "*/") --depth;
-      if (two == "/*" || two == "*/") ++i;
-      if (depth == 0) return i + 1;
-    }
-    return text_.size();
+  sql::Enclosed::Kind skip_quoted() {
+    using Kind = sql::Enclosed::Kind;
+    // Here # marks a parameter, also where the database takes it for a comment.
+    if (text_[at_] == '#') return Kind::none;
+    const sql::Enclosed found = sql::enclosed_at(text_, at_, &syntax());
+    const std::string_view all = text_.substr(at_, found.size);
+    if (found.kind == Kind::text && all[0] != '$')
+      doubt(quoted_parameter(all.substr(0, all.size() - 1)));
+    piece_ += all;
+    at_ += all.size();
+    return found.kind;
   }
 
   // `:#` or `:?` before a name or an expression; `::` is a cast.

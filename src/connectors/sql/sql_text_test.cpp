@@ -12,7 +12,7 @@ SqlText parse(std::string_view text, SqlTextOptions options = {}) {
 }
 
 std::string fixed(std::string_view text) {
-  const SqlText parsed = parse(text);
+  const SqlText parsed = parse(text, {.dialect = sql::Dialect::postgres});
   return parsed.parameters.empty() ? parsed.pieces.front() : parsed.fixed;
 }
 

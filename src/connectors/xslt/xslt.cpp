@@ -11,6 +11,7 @@
 #include "codec/options.hpp"
 #include "codec/xml/document.hpp"
 #include "config/slow_ways.hpp"
+#include "connectors/xslt/parameter_use.hpp"
 #include "connectors/xslt/transformer.hpp"
 #include "expr/host.hpp"
 #include "model/typed_body.hpp"
@@ -27,7 +28,9 @@ struct Stylesheet {
   std::string path;
   Object files;  // by the names that the library asks for
   std::vector<std::string> parameters;
-  std::set<std::string> texts;  // the parameters that the sheet compares with 'true' or 'false'
+  std::set<std::string> texts;  // the parameters that take a Boolean as a string
+  std::set<std::string>
+      doubtful;  // those of them that can be needed as Booleans, until the log says so
   std::unique_ptr<xslt::InProcess> in_process;  // null: always in a child
   ExpressionPtr source;
   Sandbox::Limits limits{};
@@ -49,17 +52,14 @@ void set_result(Message& message, Value result) {
   if (text != type->second.raw()) message.headers.set("Content-Type", text, type->origin);
 }
 
-// As a Boolean, the parameter would be equal to any such text.
-bool is_compared_with_text(const Object& files, const std::string& name) {
-  return std::ranges::any_of(files, [&](const auto& file) {
-    std::string text(file.second.raw());
-    std::erase_if(text, [](char c) { return c == '!' || static_cast<unsigned char>(c) <= ' '; });
-    std::ranges::replace(text, '"', '\'');
-    return std::ranges::any_of(std::array{"'true'", "'false'"}, [&](const std::string& word) {
-      return text.find("$" + name + "=" + word) != std::string::npos ||
-             text.find(word + "=$" + name) != std::string::npos;
-    });
-  });
+void choose_types(Stylesheet& sheet, const std::string& rule) {
+  std::string sheets;
+  for (const auto& [name, content] : sheet.files) sheets += content.raw();
+  for (const std::string& name : sheet.parameters) {
+    const xslt::ParameterUse use = xslt::use_of_parameter(sheets, name);
+    if (rule == "string" || (rule == "byUse" && use.compared)) sheet.texts.insert(name);
+    if (rule == "byUse" && use.compared && use.tested) sheet.doubtful.insert(name);
+  }
 }
 
 class XsltProducer final : public Producer {
@@ -123,6 +123,12 @@ class XsltProducer final : public Producer {
         parameters.set(name, *value);
         continue;
       }
+      if (value->is_bool() && sheet_->doubtful.erase(name) > 0)
+        scope.log.warn(
+            scope.route,
+            sheet_->path + " compares $" + name +
+                ", so it gets a string, which XPath takes for true where a Boolean is expected: write booleanParameters=boolean and string($" +
+                name + ") in comparisons with nodes, or booleanParameters=string");
       std::string text = value->to_text();
       // The library would copy them into the result, which is then no XML.
       const auto control = [](unsigned char c) {
@@ -172,8 +178,7 @@ Result<void> load_sheet(Stylesheet& sheet, const Config& config) {
   if (!names)
     return Error(ErrorKind::config, names.error().what, names.error().hint, LoadCause::replaceable);
   for (const Value& one : *names->as_list()) sheet.parameters.push_back(one.to_text());
-  for (const std::string& one : sheet.parameters)
-    if (is_compared_with_text(sheet.files, one)) sheet.texts.insert(one);
+  choose_types(sheet, config.text("booleanParameters"));
   if (sheet.files.size() == 1)
     sheet.in_process = xslt::InProcess::make(sheet.path, sheet.files.begin()->second);
   SlowWays::compiling(config.where());
@@ -203,6 +208,12 @@ ConfigSpec xslt_spec() {
        .doc = "The result is a text, or bytes in the encoding of xsl:output; DOM is a text.",
        .fallback = "string",
        .values = {"string", "bytes", "DOM"}},
+      {.name = "booleanParameters",
+       .type = enumeration,
+       .doc = "The type that a Boolean has as a parameter. With byUse it is a string if the sheet "
+              "compares it by = or !=, and else a Boolean.",
+       .fallback = "byUse",
+       .values = {"byUse", "string", "boolean"}},
       flag("failOnNullBody", "A missing input is an error; else it is <empty/>.", "true"),
       {.name = "contentCache",
        .type = enumeration,

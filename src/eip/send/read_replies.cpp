@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
-#include <set>
 #include <span>
 
 #include "base/text.hpp"
@@ -15,7 +14,7 @@ namespace {
 
 constexpr size_t kReplyCallsMax = 32;  // inside each other
 
-struct ReadReplies : std::set<std::string> {
+struct ReadReplies : std::map<std::string, ReplyUse> {
   static ReadReplies& of(BuildContext& context) {
     return context.shared<ReadReplies>(std::make_shared<ReadReplies>);
   }
@@ -50,7 +49,9 @@ bool options_read_body(const StepSpec& spec) {
 // whether it is read from their beginning on.
 class ReplyWalk {
  public:
-  ReplyWalk(const std::vector<RouteSpec>& routes, BuildContext& context) : context_(context) {
+  // Steps that only show the body count as readers if `use` is ReplyUse::shown.
+  ReplyWalk(const std::vector<RouteSpec>& routes, ReplyUse use, BuildContext& context)
+      : context_(context), use_(use) {
     for (const RouteSpec& route : routes)
       by_source_.emplace(address_of_step(route.from, context), &route);
   }
@@ -78,6 +79,7 @@ class ReplyWalk {
     for (const StepSpec& one : steps | std::views::reverse) {
       declined_ = declined || (declines != steps.end() && &one > &*declines);
       if (one.text("disabled") == "true") continue;
+      if (use_ == ReplyUse::read && only_shows(one)) continue;
       // Sends that differ only in their destination publish one message to several.
       if (next_send && is_like(one, *next_send)) read = read_after_send;
       if (one.name == "to" || one.name == "toD") {
@@ -103,6 +105,14 @@ class ReplyWalk {
     const ComponentInfo* const component = context_.registry().component_of(b.text("uri"));
     return (a.name == "to" || a.name == "toD") && component && !component->calls_route &&
            !component->path_is_code && form(a) == form(b) && !options_read_body(b);
+  }
+
+  bool only_shows(const StepSpec& spec) const {
+    const StepTraits traits = traits_of(spec, context_.registry());
+    if (!traits.only_sends && traits.role != StepRole::taps) return traits.only_shows;
+    const ComponentInfo* const component =
+        context_.registry().component_of(address_of_step(spec, context_));
+    return component && component->only_shows;
   }
 
   bool is_blind(const StepSpec& spec) const {
@@ -143,7 +153,7 @@ class ReplyWalk {
   bool send(const StepSpec& spec, bool read) {
     const bool keeps = spec.find("variableReceive") != nullptr;
     if (const OptionText* const uri = spec.find("uri"); uri && (read || keeps) && !declined_)
-      ReadReplies::of(context_).insert(uri->where.text());
+      ReadReplies::of(context_)[uri->where.text()] = use_;
     const bool passes = options_read_body(spec) || (keeps && read);
     const std::string address = address_of_step(spec, context_);
     const ComponentInfo* const component = context_.registry().component_of(address);
@@ -162,6 +172,7 @@ class ReplyWalk {
   }
 
   BuildContext& context_;
+  ReplyUse use_;
   std::map<std::string, const RouteSpec*> by_source_;
   std::map<std::pair<const RouteSpec*, bool>, bool> results_;
   size_t depth_ = 0;
@@ -172,12 +183,16 @@ class ReplyWalk {
 }  // namespace
 
 void find_read_replies(const std::vector<RouteSpec>& routes, BuildContext& context) {
-  ReplyWalk walk(routes, context);
-  for (const RouteSpec& route : routes) walk.route(route, false);
+  for (const ReplyUse use : {ReplyUse::shown, ReplyUse::read}) {
+    ReplyWalk walk(routes, use, context);
+    for (const RouteSpec& route : routes) walk.route(route, false);
+  }
 }
 
-bool is_reply_read(const Location& where, BuildContext& context) {
-  return ReadReplies::of(context).contains(where.text());
+ReplyUse reply_use(const Location& where, BuildContext& context) {
+  const ReadReplies& all = ReadReplies::of(context);
+  const auto found = all.find(where.text());
+  return found == all.end() ? ReplyUse::none : found->second;
 }
 
 }  // namespace drom

@@ -2,13 +2,13 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
-#include "eip/send/read_replies.hpp"
 #include "expr/variables.hpp"
 #include "model/attachment.hpp"
 #include "model/header_nature.hpp"
 #include "spi/attachments/caller.hpp"
 #include "spi/call_id.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/delivery_semantics.hpp"
 #include "spi/destinations.hpp"
 #include "spi/load/final_unit.hpp"
 #include "spi/load/send_targets.hpp"
@@ -76,13 +76,13 @@ class Deferral final : public AsyncProcessor {
 };
 
 SendTraits::Asks asks_for_reply(const Producer& producer, const SendOptions& options) {
-  const bool open = options.reply_is_read && !options.pattern;
+  const bool open = options.reply != ReplyUse::none && !options.pattern;
   return open ? send_traits_of(producer).asks : SendTraits::Asks::no;
 }
 
 // A stored saga keeps no pattern, and the reply to an action is the input of its next step.
 bool is_request(const Exchange& exchange, const Producer& producer, const SendOptions& options) {
-  return options.reply_is_read &&
+  return options.reply == ReplyUse::read &&
          (exchange.pattern == ExchangePattern::in_out ||
           (saga_key(exchange) + "/").find("/do/") != std::string::npos) &&
          may_ask(producer, options);
@@ -93,12 +93,29 @@ bool deferred(const Exchange& exchange, const Producer& producer, const SendOpti
 }
 
 void warn_of_lost_reply(const Producer& producer, const SendOptions& options, const Scope& scope) {
-  if (asks_for_reply(producer, options) != SendTraits::Asks::unsure) return;
+  if (asks_for_reply(producer, options) == SendTraits::Asks::no) return;
   if (std::exchange(options.has_warned, true)) return;
   scope.log.warn(scope.route,
                  "the send of step '" + std::string(scope.step) +
                      "' waits for the commit, so later steps read its message and no reply "
                      "(write `pattern: InOut` for a request, or InOnly to end this warning)");
+}
+
+constexpr const char* kLeavesEarly =
+    " is a request and leaves before the commit, because a later step reads the body";
+constexpr const char* kWritePattern =
+    "write `pattern: InOnly` to publish after the commit, or `pattern: InOut` for a request";
+
+bool assumes_request(const Producer& producer, const SendOptions& options) {
+  return may_wait(producer, options) && may_ask(producer, options) &&
+         asks_for_reply(producer, options) == SendTraits::Asks::assumed;
+}
+
+// Other sources can make an exchange InOut too; the first such send then warns.
+bool source_has_caller(BuildContext& context) {
+  Endpoint* const source = RouteGraph::current(context).endpoint;
+  const auto* const modelled = source ? interface_of<Modelled>(*source) : nullptr;
+  return modelled && modelled->semantics().source == DeliverySemantics::Source::caller;
 }
 
 bool delivers(const SendOptions& options) {
@@ -132,12 +149,19 @@ bool may_wait(const Producer& producer, const SendOptions& options) {
 }
 
 bool may_ask(const Producer& producer, const SendOptions& options) {
-  return asks_for_reply(producer, options) == SendTraits::Asks::yes;
+  const SendTraits::Asks asks = asks_for_reply(producer, options);
+  return options.reply == ReplyUse::read &&
+         (asks == SendTraits::Asks::yes || asks == SendTraits::Asks::assumed);
 }
 
 void note_written_send(Producer& producer, const Location& where, SendOptions& options,
                        BuildContext& context) {
   if (!options.variable_receive.empty()) return;  // a look-up
+  if (context.in_unit() && assumes_request(producer, options) && source_has_caller(context)) {
+    context.diagnostics().warning("E0511", where, std::string("this send") + kLeavesEarly,
+                                  kWritePattern);
+    options.has_warned = true;
+  }
   const SendTraits traits = send_traits_of(producer);
   const bool captured =
       context.in_unit() && may_wait(producer, options) && SendTargets::of(context).keeps_sends();
@@ -170,6 +194,9 @@ void note_computed_send(const std::string& uri, const std::vector<OptionText>& p
 
 bool needs_nothing(const Batch& batch, const Producer& producer, const SendOptions& options) {
   if (!options.plain() || delivers(options)) return false;
+  if (!batch.empty() && batch.front().unit && !options.has_warned &&
+      assumes_request(producer, options))
+    return false;
   for (const Exchange& exchange : batch)
     if (deferred(exchange, producer, options) ||
         (exchange.pattern == ExchangePattern::in_only && is_request(exchange, producer, options)))
@@ -197,6 +224,10 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
 
   const bool later = deferred(exchange, producer, options);
   if (later && pattern == ExchangePattern::in_out) warn_of_lost_reply(producer, options, scope);
+  if (!later && exchange.unit && options.variable_receive.empty() &&
+      assumes_request(producer, options) && !std::exchange(options.has_warned, true))
+    scope.log.warn(scope.route, "the send of step '" + std::string(scope.step) + "'" +
+                                    kLeavesEarly + " (" + kWritePattern + ")");
   if (auto* const intercepted = later ? interface_of<InterceptedProducer>(producer) : nullptr) {
     Deferral deferral(intercepted->wrapped(), options, std::move(lease));
     co_await intercepted->run_around(deferral, exchange, scope);
@@ -240,7 +271,7 @@ void add_send_options(ConfigSpec& spec) {
 
 SendOptions read_send_options(const Config& config, BuildContext& context) {
   SendOptions out;
-  out.reply_is_read = is_reply_read(config.where("uri"), context);
+  out.reply = reply_use(config.where("uri"), context);
   if (config.has("pattern"))
     out.pattern = iequals(config.text("pattern"), "InOut") ? ExchangePattern::in_out
                                                            : ExchangePattern::in_only;

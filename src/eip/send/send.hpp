@@ -7,6 +7,7 @@
 
 #include "drom/config/config.hpp"
 #include "drom/spi/endpoint.hpp"
+#include "eip/send/read_replies.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/producer_cache.hpp"
 
@@ -18,7 +19,7 @@ struct SendOptions {
   std::string variable_receive;            // put the reply there and leave the message as it is
   std::string target;                      // the endpoint's key in SendTargets; empty: none
   std::shared_ptr<const Delivering> delivering;  // null: the send is no delivery
-  bool reply_is_read = false;                    // see read_replies.hpp
+  ReplyUse reply = ReplyUse::none;
   mutable bool has_warned = false;
   bool plain() const { return !pattern && variable_send.empty() && variable_receive.empty(); }
 };

@@ -121,8 +121,10 @@ Step make_log(const StepSpec&, const Config& config, BuildContext& context) {
 }  // namespace
 
 void register_log_step(Registry& registry) {
-  registry.add(
-      StepInfo{"log", log_spec, make_log, {.pure = true, .copies = true, .keeps_body = true}});
+  registry.add(StepInfo{"log",
+                        log_spec,
+                        make_log,
+                        {.pure = true, .copies = true, .keeps_body = true, .only_shows = true}});
 }
 
 }  // namespace drom

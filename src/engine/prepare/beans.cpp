@@ -177,6 +177,11 @@ class BeanMaker {
     const Config config = Config::validate(spec, bean.properties, bean.where, properties_, problems,
                                            registry_.languages());
     const bool invalid = problems.items().size() > before && problems.has_errors();
+    if (!invalid && context_.star_stubs_more() && info.stubbed_by_star &&
+        info.stubbed_by_star(config))
+      return problems.error("E0303", bean.where,
+                            "the bean '" + bean.name + "' is not used with --stub '*'",
+                            "to use it, write --stub '*,*missing'", LoadCause::replaceable);
     const Result<void> made = invalid ? Result<void>() : info.make(bean.name, config, context_);
     const std::string cure = check_shell_variables(spec, bean.properties, problems);
     if (!made)

@@ -2,6 +2,8 @@
 
 #include "base/text.hpp"
 #include "config/secrets.hpp"
+#include "model/attachment.hpp"
+#include "spi/attachments/crash_suspect.hpp"
 #include "spi/test_doubles.hpp"
 #include "spi/unreadable.hpp"
 
@@ -10,6 +12,8 @@ namespace {
 
 // After so many messages the process counts as sound, and notes nothing more.
 constexpr size_t kNotesMax = 100'000;
+// So many messages can come before those that ran at a crash.
+constexpr size_t kOthersFirstMax = 16;
 // A suspect can be gone, or with another process. Messages run alone for so long to find it.
 constexpr milliseconds kSeekFor{10'000};
 // An error handler can kill the process too. After these crashes it does not get the message.
@@ -58,6 +62,7 @@ async<Result<void>> CrashCounter::open() {
       std::ranges::count_if(found_, [](const auto& one) { return runs_alone(one.second); }));
   const std::optional<int64_t> crashes = notes_->crashes();
   notes_left_ = crashes.value_or(0) > 0 || !found_.empty() ? kNotesMax : 0;
+  if (crashes.value_or(0) > 0) repeats_left_ = inner_->traits().in_flight_max + kOthersFirstMax;
   if (crashes && *crashes < kCrashesToSetAside) source_.restarts_were_clean();
   return inner_->open();
 }
@@ -86,6 +91,8 @@ async<Result<Batch>> CrashCounter::poll_noting(size_t max) {
     int64_t& crashes = counts_[run.message];
     const auto found = found_.extract(run.message);
     if (found) crashes = found.mapped();
+    exchange.redelivered |= found || repeats_left_ > 0;
+    repeats_left_ -= std::min<size_t>(repeats_left_, 1);
     const bool suspect = found && runs_alone(crashes);
     if (suspect) --suspects_;
     run.aside = judge_crashes(crashes) == AfterCrashes::set_aside &&
@@ -97,13 +104,24 @@ async<Result<Batch>> CrashCounter::poll_noting(size_t max) {
       crashes = found ? crashes + 1 : std::max<int64_t>(crashes, 1);
     } else if (alone && batch->size() == 1) {  // only then does a crash count against a suspect
       run.turn = co_await await_turn(crashes);
-      if (run.turn) ++counts_[run.message];
+      if (run.turn) {
+        run.crashes = counts_[run.message]++;
+        attach(exchange, std::make_shared<CrashSuspect>(CrashSuspect{std::bind_front(
+                             &CrashCounter::note_suspect, this, exchange.delivery)}));
+      }
       seek_until_.reset();
     }
     running_[exchange.delivery] = std::move(run);
   }
   if (!running_.empty()) save();
   co_return batch;
+}
+
+async<> CrashCounter::note_suspect(uint64_t delivery, bool counts) {
+  const auto run = running_.find(delivery);
+  if (run == running_.end() || !run->second.turn) co_return;
+  counts_[run->second.message] = run->second.crashes + (counts ? 1 : 0);
+  save();
 }
 
 // Null after a stop.

@@ -43,10 +43,12 @@ class CrashCounter final : public ForwardingConsumer, public HoldAware {
     uint64_t message = 0;
     bool aside = false;
     CrashGate::Held turn{};
+    int64_t crashes = 0;  // before this run, if it has the turn
   };
 
   async<Result<Batch>> poll_noting(size_t max);
   async<CrashGate::Held> await_turn(int64_t crashes);
+  async<> note_suspect(uint64_t delivery, bool counts);
   void set_aside(Exchange& exchange, const std::string& name, int64_t crashes);
   void end(uint64_t delivery, Outcome outcome);
   void save();
@@ -63,7 +65,8 @@ class CrashCounter final : public ForwardingConsumer, public HoldAware {
   std::map<uint64_t, std::string> aside_;
   std::unique_ptr<Alarm> changed_;
   size_t notes_left_ = 0;
-  size_t suspects_ = 0;  // in found_
+  size_t repeats_left_ = 0;  // the first messages after a crash can have run before it
+  size_t suspects_ = 0;      // in found_
   std::optional<SteadyTime> seek_until_;
   bool stopped_ = false;
   bool warned_ = false;

@@ -7,6 +7,7 @@
 #include "base/to_number.hpp"
 #include "drom/rt/body_stream.hpp"
 #include "spi/attachments/caller.hpp"
+#include "spi/attachments/crash_suspect.hpp"
 #include "spi/attachments/handling.hpp"
 #include "spi/attachments/recall.hpp"
 #include "spi/attachments/required_call.hpp"
@@ -240,7 +241,10 @@ async<RoutePolicy::Tried> RoutePolicy::redeliver(Exchange& exchange, const Excha
                       to_string(wait) + ": " + exchange.error->message());
     const auto all = exchange.error->destination ? attached<Destinations>(exchange) : nullptr;
     std::shared_ptr<void> stalled = all ? all->stall() : nullptr;
+    const auto suspect = attached<CrashSuspect>(exchange);
+    if (suspect) co_await suspect->note(false);
     const bool slept = co_await stop_.sleep(scope.clock, wait, policy.while_stopping);
+    if (suspect) co_await suspect->note(true);
     stalled.reset();
     if (!slept) {
       exchange.fail(Error(ErrorKind::cancelled,

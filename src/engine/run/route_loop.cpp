@@ -95,7 +95,8 @@ async<> RouteLoop::run() {
                                    .pipelined = pipelined});
   if (traits_.overtakes && runner_.chooses_destinations() && !pipelined && !sends_in_transactions())
     destinations_ = std::make_shared<Destinations>(
-        Destinations::Options{runner_.id(), traits_.in_flight_max, !runner_.has_completions()},
+        Destinations::Options{runner_.id(), traits_.in_flight_max, !runner_.has_completions(),
+                              s_.limit_written},
         runner_.counters().destinations_down, s_.clock, s_.log, *changed_);
   if (held_) {
     ++workers_running_;

@@ -33,6 +33,7 @@ struct LoopServices {
   const TransactionTable* transactions = nullptr;
   // Called once: the source has been opened, or a first failure to open it has been logged.
   std::function<void()> source_known{};
+  bool limit_written = false;  // see BuiltRoute
 };
 
 class RouteLoop {

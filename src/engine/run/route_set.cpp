@@ -94,6 +94,7 @@ async<> RouteSet::run(Route& route) {
 
 void RouteSet::make_loop(Route& route) {
   LoopServices services = s_;
+  services.limit_written = route.limit_written;
   services.fatal = [this, &route](const Error& error) { refuse(route, error); };
   services.source_known = [this, &route] {
     if (route.phase == Phase::opening) enter(route, Phase::running);

@@ -19,7 +19,8 @@ struct WindowPolicy {
 
 inline size_t bytes_in(const List& columns) {
   size_t sum = 0;
-  for (const Value& column : columns) sum += column.raw().size();
+  for (const Value& column : columns)
+    sum += column.is_object() || column.is_list() ? column.to_text().size() : column.raw().size();
   return sum;
 }
 

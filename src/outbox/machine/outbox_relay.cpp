@@ -87,6 +87,7 @@ void OutboxRelay::give_up_expired(RelayRow row, SteadyTime now) {
   mark.key = std::move(row.key);
   mark.name = std::move(row.name);
   mark.fingerprint = row.fingerprint;
+  mark.traits = row.traits;
   ++load_[static_cast<size_t>(row.bucket)];
   add_mark(std::move(mark), now);
 }
@@ -136,7 +137,7 @@ void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
     const size_t bytes = bytes_in(row.columns);
     window_.went(bytes);
     in_flight_.emplace(row.id, InFlight{row.bucket, *token, row.attempts, row.age, row.key,
-                                        std::move(row.name), row.fingerprint, bytes});
+                                        std::move(row.name), row.fingerprint, row.traits, bytes});
     ++load_[static_cast<size_t>(row.bucket)];
     out.rows.push_back(std::move(row));
   }
@@ -183,7 +184,8 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
   switch (settled.fate) {
     case relay::Fate::done:
       if (sent_.empty() && failed_.empty()) marks_since_ = now;
-      sent_.push_back({settled.id, row.bucket, row.token, std::move(row.name), row.fingerprint});
+      sent_.push_back(
+          {settled.id, row.bucket, row.token, std::move(row.name), row.fingerprint, row.traits});
       target_.sent(now);
       window_.sent(now);
       return;
@@ -227,6 +229,7 @@ void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
   mark.key = std::move(row.key);
   mark.name = std::move(row.name);
   mark.fingerprint = row.fingerprint;
+  mark.traits = row.traits;
   mark.awaits = std::move(verdict.awaits);
   add_mark(std::move(mark), now);
 }

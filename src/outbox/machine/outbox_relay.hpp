@@ -67,6 +67,14 @@ constexpr milliseconds slow_poll(milliseconds poll_max) {
   return std::min(milliseconds(50), poll_max);
 }
 
+// Hashes by which a store tells a changed row from a new one with the same id.
+struct RowTraits {
+  size_t event = 0;
+  size_t created = 0;
+  size_t key = 0;
+  size_t contents = 0;
+};
+
 struct RelayRow {
   int64_t id = 0;
   int bucket = 0;
@@ -77,6 +85,7 @@ struct RelayRow {
   List columns;                            // opaque to the machine
   std::string name = {};                   // the same; handed to the row's mark
   int64_t fingerprint = 0;                 // the same; differs between rows that have had one id
+  RowTraits traits = {};                   // the same
 
   SteadyTime expires_at = SteadyTime::max();  // set by the machine
 };
@@ -118,6 +127,7 @@ struct SentMark {
   int64_t token = 0;
   std::string name = {};
   int64_t fingerprint = 0;
+  RowTraits traits = {};
 };
 
 struct FailedMark {
@@ -134,6 +144,7 @@ struct FailedMark {
   std::string event;
   std::string name = {};
   int64_t fingerprint = 0;
+  RowTraits traits = {};
   std::shared_ptr<Destination> awaits{};  // the row is marked again when that can take it
 };
 
@@ -198,6 +209,7 @@ class OutboxRelay {
     std::string key;
     std::string name;
     int64_t fingerprint;
+    RowTraits traits;
     size_t bytes;
   };
   struct BusyKey {

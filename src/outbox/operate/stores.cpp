@@ -223,7 +223,8 @@ async<Result<Stores>> report_foreign(sql::Database& database, Outboxes known) {
 }  // namespace
 
 void add_store(Lifetime& engine, sql::Database& database, Clock& clock, KnownOutbox outbox) {
-  const Outbox& entered = enter(outboxes_in(engine, database), std::move(outbox));
+  Outboxes& outboxes = outboxes_in(engine, database);
+  Outbox& entered = enter(outboxes, std::move(outbox));
   add_finder(engine, clock, "outbox table " + entered.known.shape.table + " of " + database.name(),
              [&database, &clock, &entered] { return stores_of(database, clock, entered); });
 }

@@ -7,6 +7,7 @@
 #include "outbox/operate/outbox_work.hpp"
 #include "outbox/relay/pump_fixture.hpp"
 #include "outbox/relay/sql_store.hpp"
+#include "support/slowdown.hpp"
 #include "support/sql_fixture.hpp"
 
 namespace drom::outbox {
@@ -26,7 +27,7 @@ class OutboxDb : public testing::SqlTest {
     options.policy.pause = Backoff{milliseconds(20), 2, milliseconds(100), 0};
     options.policy.poll_min = milliseconds(5);
     options.policy.poll_max = milliseconds(20);
-    options.policy.lease = milliseconds(600);
+    options.policy.lease = slowed(milliseconds(600));
     producer = make_producer(services(*database), options);
     open(*producer);
   }

@@ -1,4 +1,5 @@
 // Claim mode of the RelayDriver: executes the requests of the OutboxRelay machine on a RelayStore.
+#include "drom/base/json.hpp"
 #include "outbox/operate/admin.hpp"
 #include "outbox/operate/replay.hpp"
 #include "outbox/relay/driver.hpp"
@@ -7,6 +8,8 @@
 #include "outbox/relay/stranded.hpp"
 #include "outbox/relay/tenants/tenant_store.hpp"
 #include "outbox/table/check.hpp"
+#include "outbox/table/log_sql.hpp"
+#include "outbox/table/log_status.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/trouble_name.hpp"
 #include "sql/lease_names.hpp"
@@ -56,6 +59,13 @@ class ClaimWork {
       for (const Error& warning : warnings) r_.log.warn(r_.options.uri, warning.message());
     } else if (first && !r_.options.is_queue && !r_.options.other_log) {
       unread_ = co_await unread_tables(r_, r_.options.table);
+    }
+    if (r_.options.mode != Mode::claim && !r_.options.other_log) {
+      const Result<JsonColumns> own = co_await json_columns(r_.database, shape_.table);
+      if (!own) co_return own.error();
+      const Result<JsonColumns> log = co_await json_columns(r_.database, log_table(shape_.table));
+      if (!log) co_return log.error();
+      holds_documents_ = log->payload && !own->payload;
     }
     StoreOptions store = store_options();
     store.lease_prefix = *prefix;
@@ -121,7 +131,7 @@ class ClaimWork {
     if (tenants_) return tenants_->restore(std::move(row));
     if (r_.options.other_log) return r_.options.other_log.restore(std::move(row));
     recent_.note(row, store_->serial());
-    if (!r_.options.foreign) return outbox::restore(std::move(row));
+    if (!r_.options.foreign) return restore_own(std::move(row));
     return restore_foreign(shape_, r_.options.foreign->event, std::move(row));
   }
 
@@ -158,7 +168,21 @@ class ClaimWork {
             .owner = owner_,
             .sent = r_.options.sent,
             .lease = r_.options.policy.lease,
-            .retention = r_.options.retention};
+            .retention = r_.options.retention,
+            .changed_row = r_.options.changed_row,
+            .warn = [this](const std::string& text) { r_.log.warn(r_.options.uri, text); }};
+  }
+
+  Result<Exchange> restore_own(RelayRow row) {
+    Value& payload = row.columns[kColPayload];
+    if (holds_documents_ && payload.is_text())
+      if (Result<Value> document = parse_json(payload.raw())) payload = std::move(*document);
+    if ((payload.is_object() || payload.is_list()) && r_.options.mode == Mode::claim &&
+        !r_.options.json_as_text && !std::exchange(told_of_documents_, true))
+      r_.log.info(r_.options.uri,
+                  "the payload column holds JSON, so the body is a document; write "
+                  "jsonPayload=text for its text");
+    return outbox::restore(std::move(row));
   }
 
   async<Result<void>> open_tenants() {
@@ -194,7 +218,9 @@ class ClaimWork {
     else
       failure = unreleased.error();
     const auto inherited = [&](const Holding& one) { return unreleased->contains(one.bucket); };
-    if (std::ranges::any_of(answer.held, inherited)) co_await r_.crashes.arm();
+    // While one batch of marks is written, the next one gathers.
+    const size_t unmarked_max = r_.options.in_flight_max + 2 * r_.options.policy.mark_max;
+    if (std::ranges::any_of(answer.held, inherited)) co_await r_.crashes.arm(unmarked_max);
     r_.monitor.report(Access::lease, answer.ok, failure);
     if (answer.ok && !std::exchange(stands_back_, answer.stands_back) && stands_back_)
       r_.log.warn(r_.options.uri, sql::kStandsBack);
@@ -343,6 +369,8 @@ class ClaimWork {
   bool stands_back_ = false;
   bool opened_before_ = false;
   bool warned_of_replay_ = false;
+  bool holds_documents_ = false;  // of a log with a json column, as texts
+  bool told_of_documents_ = false;
   SteadyTime sampled_at_{};
   SteadyTime count_at_{};
   SteadyTime checked_at_{};  // the columns

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "base/moment.hpp"
+#include "model/attachment.hpp"
+#include "spi/attachments/crash_suspect.hpp"
 #include "sql/column.hpp"
 #include "sql/driver.hpp"
 #include "sql/leases.hpp"
@@ -61,7 +64,9 @@ CrashGuard::CrashGuard(const OutboxServices& services, const std::string& table)
       bare_(table + ":started"),
       resource_(bare_) {}
 
-async<> CrashGuard::arm() {
+async<> CrashGuard::arm(size_t unmarked_max) {
+  repeats_left_ = unmarked_max;
+  taken_over_ = clock_.wall();
   const Syntax& syntax = Syntax::of(database_.dialect());
   std::string text =
       "SELECT bucket, token, CASE WHEN " + syntax.is_past("expires_at") +
@@ -102,6 +107,14 @@ size_t CrashGuard::allowed(size_t max, size_t in_flight) {
   return seeks ? 1 : max;
 }
 
+bool CrashGuard::may_have_run(const Exchange& exchange) {
+  if (repeats_left_ == 0) return false;
+  --repeats_left_;
+  const Value* const created = exchange.message.headers.find("outbox.createdAt");
+  const Result<WallTime> at = to_moment(created ? *created : Value());
+  return at ? *at <= taken_over_ : armed();
+}
+
 int64_t CrashGuard::crashes_of(int64_t row) const {
   const auto at = crashes_.find(row);
   return at == crashes_.end() ? 0 : at->second;
@@ -128,7 +141,7 @@ async<bool> CrashGuard::admit(const Batch& batch, std::function<bool()> gives_wa
   co_return true;
 }
 
-async<> CrashGuard::begin(const Batch& batch) {
+async<> CrashGuard::begin(Batch& batch) {
   alone_ = !suspects_.empty();
   if (alone_)
     --alone_left_;
@@ -144,7 +157,18 @@ async<> CrashGuard::begin(const Batch& batch) {
     if (suspect || judge_crashes(crashes) == AfterCrashes::run)
       by_crashes[crashes + 1].push_back(row);
   }
+  if (suspect)
+    attach(batch.front(), std::make_shared<CrashSuspect>(CrashSuspect{std::bind_front(
+                              &CrashGuard::note_suspect, this, batch.front().delivery)}));
   return write_notes(std::move(by_crashes));
+}
+
+async<> CrashGuard::note_suspect(uint64_t delivery, bool counts) {
+  const auto run = running_.find(delivery);
+  if (run == running_.end()) co_return;
+  std::map<int64_t, std::vector<int64_t>> by_crashes;
+  by_crashes[crashes_of(run->second) + (counts ? 1 : 0)].push_back(run->second);
+  co_await write_notes(std::move(by_crashes));
 }
 
 async<> CrashGuard::withdraw(std::vector<uint64_t> deliveries) {

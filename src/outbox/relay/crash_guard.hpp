@@ -27,18 +27,21 @@ class CrashGuard {
   CrashGuard(const OutboxServices& services, const std::string& table);
 
   void set_prefix(const std::string& lease_prefix) { resource_ = lease_prefix + bare_; }
-  // Loads the notes. Call before the first row of an unreleased bucket is read.
-  async<> arm();
+  // Loads the notes. Call before the first row of an unreleased bucket is read. Its relay can have
+  // sent up to `unmarked_max` rows without storing that.
+  async<> arm(size_t unmarked_max);
   // How many of `max` rows can start while `in_flight` run. Call before each take.
   size_t allowed(size_t max, size_t in_flight);
   bool armed() const { return rows_left_ > 0; }
+  // True if the relay that did not stop in order can have sent this row. Call once for each row.
+  bool may_have_run(const Exchange& exchange);
   // The reason if the rows just taken are one that must be set aside, else "".
   std::string set_aside(const Batch& batch);
   // Waits until the rows just taken may start: a suspect needs its time and the turn. False as soon
   // as `gives_way` is true, since the holder of the turn may depend on the caller.
   async<bool> admit(const Batch& batch, std::function<bool()> gives_way);
   // Writes the notes of admitted rows.
-  async<> begin(const Batch& batch);
+  async<> begin(Batch& batch);
   // Undoes begin() for rows that do not run after all. They keep the crashes that they had.
   async<> withdraw(std::vector<uint64_t> deliveries);
 
@@ -52,6 +55,7 @@ class CrashGuard {
  private:
   int64_t crashes_of(int64_t row) const;
   async<> write_notes(std::map<int64_t, std::vector<int64_t>> by_crashes);
+  async<> note_suspect(uint64_t delivery, bool counts);
   async<> erase_notes(std::vector<int64_t> rows);
 
   sql::Database& database_;
@@ -66,6 +70,8 @@ class CrashGuard {
   CrashGate::Held turn_;
   size_t rows_left_ = 0;
   size_t alone_left_ = 0;
+  size_t repeats_left_ = 0;
+  WallTime taken_over_{};
   SteadyTime until_{};
   bool alone_ = false;  // rows start one at a time
 };

@@ -259,6 +259,7 @@ class RelayDriver final : public RelayConsumer, public HoldAware {
     for (auto& taken : rows) {
       auto [ticket, row] = Work::unpack(std::move(taken));
       const int64_t id = row.id;
+      const bool tried = row.attempts > 0;
       const std::string key = row.key;
       if (blocked.contains(key)) {
         broken.rows.emplace_back().id = ticket;
@@ -270,6 +271,7 @@ class RelayDriver final : public RelayConsumer, public HoldAware {
       if (exchange) {
         exchange->delivery = kTag | static_cast<uint64_t>(ticket);
         exchange->kept = true;
+        exchange->redelivered = tried || r_.crashes.may_have_run(*exchange);
         batch.push_back(std::move(*exchange));
         continue;
       }

@@ -9,6 +9,7 @@
 #include "connectors/outbox/options.hpp"
 #include "outbox/relay/relay.hpp"
 #include "outbox/table/check.hpp"
+#include "support/slowdown.hpp"
 #include "support/sql_fixture.hpp"
 
 namespace drom::outbox {
@@ -40,7 +41,7 @@ class ForeignDb : public testing::SqlTest {
     out->policy.retry = Backoff{milliseconds(20), 2, milliseconds(200), 0};
     out->policy.poll_min = milliseconds(5);
     out->policy.poll_max = milliseconds(20);
-    out->policy.lease = milliseconds(600);
+    out->policy.lease = slowed(milliseconds(600));
     return std::move(*out);
   }
   Result<void> open(const OutboxOptions& options) {

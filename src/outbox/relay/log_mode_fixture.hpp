@@ -10,6 +10,7 @@
 #include "outbox/relay/pump_fixture.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
+#include "support/slowdown.hpp"
 #include "support/sql_fixture.hpp"
 
 namespace drom::outbox {
@@ -33,7 +34,7 @@ class LogModeDb : public testing::SqlFixture, public ::testing::WithParamInterfa
     options.policy.pause = Backoff{milliseconds(20), 2, milliseconds(100), 0};
     options.policy.poll_min = milliseconds(5);
     options.policy.poll_max = milliseconds(20);
-    options.policy.lease = milliseconds(600);
+    options.policy.lease = slowed(milliseconds(600));
     producer = make_producer(services(*database), options);
     const Result<void> opened = harness.run(producer->open());
     ASSERT_TRUE(opened.ok()) << opened.error().message();

@@ -29,6 +29,10 @@ LogTables::LogTables(sql::Database& database, Clock& clock, Log& log, LogOptions
 async<Result<void>> LogTables::open() {
   Result<void> prepared =
       co_await prepare_log_tables(database_, options_.table, options_.create_table);
+  if (!prepared) co_return prepared;
+  const Result<JsonColumns> held = co_await json_columns(database_, options_.table);
+  if (!held) co_return held.error();
+  statements_ = make_log_statements(options_.table, *held);
   co_return prepared;
 }
 

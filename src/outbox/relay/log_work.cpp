@@ -42,7 +42,10 @@ class LogWork {
   static constexpr bool kReadsLog = true;
 
   explicit LogWork(RelayState<Machine>& state)
-      : r_(state), feed_(r_, r_.options), recent_(r_, r_.options) {}
+      : r_(state),
+        feed_(r_, r_.options),
+        recent_(r_, r_.options),
+        answered_(r_.clock.make_alarm()) {}
 
   async<Result<void>> open() {
     const Result<std::string> prefix = co_await sql::lease_prefix(r_.database, r_.options.table);
@@ -84,7 +87,10 @@ class LogWork {
     maintain_at_ = r_.clock.steady();
     if (source_->pushes()) r_.spawn(push());
   }
-  void stop() { source_->interrupt(); }
+  void stop() {
+    source_->interrupt();
+    answered_->ring();
+  }
   void close() { source_.reset(); }
 
   void stepped(const LogEffects& effects) {
@@ -201,7 +207,7 @@ class LogWork {
       const int64_t token = r_.stopped ? 0 : r_.machine().token();
       logs::Rows rows = co_await source_->next(token, room_);
       // The stream goes on where a finished read has ended, so its rows must not overtake those.
-      while (answer_waits_ && !r_.closing) co_await r_.clock.sleep(milliseconds(1));
+      while (answer_waits_ && !r_.closing) co_await answered_->wait(milliseconds::max());
       if (r_.closing) co_return;
       // Rows of another lease are read again.
       if (token == 0 || token != r_.machine().token()) continue;
@@ -220,7 +226,8 @@ class LogWork {
       answer = co_await source_->lease(request, &failure);
     else
       failure = unreleased.error();
-    if (answer.ok && answer.token != 0 && !unreleased->empty()) co_await r_.crashes.arm();
+    if (answer.ok && answer.token != 0 && !unreleased->empty())
+      co_await r_.crashes.arm(4 * std::max(r_.options.policy.read_max, kReadMin));
     report(answer.ok, failure);
     const int64_t led = r_.machine().token();
     r_.step(std::move(answer));
@@ -264,6 +271,7 @@ class LogWork {
     }
     answer_waits_ = false;
     r_.step(std::move(answer));
+    answered_->ring();
   }
 
   // Any successful round trip ends an outage, because a relay on standby only asks for the lease.
@@ -281,6 +289,7 @@ class LogWork {
   RelayState<Machine>& r_;
   SubscriberFeed feed_;
   RecentSends recent_;
+  std::unique_ptr<Alarm> answered_;  // rung when answer_waits_ ends
   std::string prefix_;
   std::string owner_;
   std::unique_ptr<LogSource> source_;

@@ -29,7 +29,7 @@ class PlacesDb : public testing::SqlFixture, public ::testing::WithParamInterfac
     options.policy.pause = Backoff{milliseconds(20), 2, milliseconds(100), 0};
     options.policy.poll_min = milliseconds(5);
     options.policy.poll_max = milliseconds(20);
-    options.policy.lease = milliseconds(600);
+    options.policy.lease = slowed(milliseconds(600));
     distributor = std::make_shared<Distributor>(services(), options);
     producer = make_producer(services(), options);
     const Result<void> opened = harness.run(producer->open());

@@ -16,7 +16,8 @@ constexpr const char* kUnknownNow = "the database no longer knows these recently
 // The rows with the ids $1, and the first id that cannot have been truncated: the table that takes
 // the new rows never is.
 constexpr const char* kStillLogged =
-    "SELECT id, event_id FROM {log} WHERE id = ANY($1::text::bigint[]) UNION ALL SELECT "
+    "SELECT id, event_id FROM {log} WHERE id = ANY((SELECT $1::text::bigint[])::bigint[]) "
+    "UNION ALL SELECT "
     "coalesce(min(id), 9223372036854775807), NULL FROM {log} WHERE slot = "
     "(SELECT coalesce(pg_sequence_last_value('{log}_slot'::regclass), 0))";
 

@@ -11,6 +11,7 @@
 #include "drom/spi/endpoint.hpp"
 #include "machines/crash_verdict.hpp"
 #include "outbox/machine/outbox_relay.hpp"
+#include "outbox/relay/changed_rows.hpp"
 #include "outbox/relay/figures.hpp"
 #include "outbox/relay/log_source.hpp"
 #include "outbox/table/foreign_table.hpp"
@@ -64,6 +65,8 @@ struct OutboxOptions {
   RelayPolicy policy;
   TenantOptions tenants;
   std::string fair_by;  // a header; see bursts.hpp
+  ChangedRow changed_row = ChangedRow::compare;
+  std::optional<bool> json_as_text;  // the payload of a json column; unset: not configured
   SentPolicy sent = SentPolicy::mark;
   milliseconds retention{0};
   milliseconds retry_dead{0};  // 0: never
@@ -81,6 +84,7 @@ struct OutboxOptions {
 inline TableShape shape_of(const OutboxOptions& options) {
   TableShape out = options.foreign ? options.foreign->shape : own_shape(options.table);
   out.ordering = options.policy.ordering;
+  out.json_as_text = options.json_as_text.value_or(false);
   return out;
 }
 

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "outbox/relay/relay_store_fixture.hpp"
+#include "support/slowdown.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -217,10 +218,10 @@ TEST_P(RelayStoreTest, ALateCommitIsFoundAlthoughLaterIdsWereSent) {
 
 TEST_P(RelayStoreTest, ARowForLaterWaitsAndHoldsUpNobody) {
   insert("k", {.available_in = std::chrono::hours(1)});
-  const int64_t soon = insert("k", {.available_in = milliseconds(100)});
+  const int64_t soon = insert("k", {.available_in = slowed(milliseconds(500))});
   const int64_t now = insert("k");
   EXPECT_EQ(read("a"), Ids{now});
-  pass(milliseconds(200));
+  pass(slowed(milliseconds(600)));
   EXPECT_EQ(read("a"), (Ids{soon, now}));
 }
 
@@ -303,10 +304,10 @@ TEST_P(RelayStoreTest, ARowInBackoffHoldsUpTheLaterOnesOfItsKey) {
   lease("a", kLeaseBuckets);
   const int64_t k1 = insert("k"), k2 = insert("k"), k3 = insert("k"), other = insert("o");
   read("a");
-  EXPECT_EQ(mark_failed("a", k2, To::retry, milliseconds(300)), 0u);
+  EXPECT_EQ(mark_failed("a", k2, To::retry, slowed(milliseconds(500))), 0u);
   EXPECT_EQ(state(k2), (State{"due", 1, "boom", true}));
   EXPECT_EQ(read("a"), (Ids{k1, other})) << "what comes before it goes on";
-  pass(milliseconds(400));
+  pass(slowed(milliseconds(600)));
   DataTrip trip;
   trip.read = everything();
   const relay::DataAnswer again = data("a", std::move(trip));

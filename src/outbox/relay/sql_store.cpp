@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <map>
 
-#include "base/moment.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/relay/blocked_rows.hpp"
 #include "outbox/relay/bursts.hpp"
 #include "outbox/relay/creation_order.hpp"
+#include "outbox/relay/relay_row.hpp"
 #include "outbox/relay/sent_purge.hpp"
 #include "outbox/relay/subscriber_feed.hpp"
+#include "outbox/relay/trip_failpoints.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/row_ids.hpp"
@@ -24,26 +25,6 @@
 namespace drom::outbox {
 namespace {
 
-bool gives_up(const DataTrip& trip) {
-  return std::ranges::any_of(
-      trip.failed, [](const FailedMark& mark) { return mark.to != FailedMark::To::retry; });
-}
-
-// The name of the failpoint that fails this request before it runs, or null.
-const char* failing_before(const DataTrip& trip) {
-  if (trip.read && failpoint("poll.before_fetch")) return "poll.before_fetch";
-  if (gives_up(trip) && failpoint("dlq.before")) return "dlq.before";
-  if (!trip.sent.empty() && failpoint("mark.before_commit")) return "mark.before_commit";
-  return nullptr;
-}
-
-const char* failing_after(const DataTrip& trip) {
-  if (!trip.sent.empty() && failpoint("mark.after_commit")) return "mark.after_commit";
-  if (gives_up(trip) && failpoint("dlq.after")) return "dlq.after";
-  if (trip.read && failpoint("poll.after_fetch")) return "poll.after_fetch";
-  return nullptr;
-}
-
 class OutboxStore final : public RelayStore {
  public:
   OutboxStore(sql::Database& database, Clock& clock, StoreOptions options)
@@ -52,7 +33,8 @@ class OutboxStore final : public RelayStore {
         options_(std::move(options)),
         leases_(database, options_.shape.table, options_.owner),
         blocked_(database, clock, options_.shape),
-        bursts_(options_.fair_by, syntax_, clock) {
+        bursts_(options_.fair_by, syntax_, clock),
+        changed_(database, options_.shape, options_.changed_row, options_.warn) {
     leases_.set_prefix(options_.lease_prefix);
     leases_.bind_to_server();
     reshape(options_.shape);
@@ -95,7 +77,8 @@ class OutboxStore final : public RelayStore {
   async<Result<std::vector<sql::Rows>>> run_apart(std::vector<sql::Command> commands, size_t cut);
   async<> read_past_bursts(const ReadRequest& request, sql::Command read, std::vector<List>& rows);
   async<relay::DataAnswer> purge(size_t max, Error* failure);
-  async<relay::DataAnswer> mark_and_read(DataTrip trip, Error* failure);
+  async<relay::DataAnswer> mark_and_read(DataTrip& trip, Error* failure);
+  async<> mark_changed(DataTrip& trip, relay::DataAnswer& answer, Error* failure);
 
   sql::Database& database_;
   const Syntax& syntax_ = Syntax::of(database_.dialect());
@@ -109,6 +92,7 @@ class OutboxStore final : public RelayStore {
   std::unique_ptr<SentPurge> purge_;
   BlockedRows blocked_;
   Bursts bursts_;
+  ChangedRows changed_;
   std::unique_ptr<sql::RelayLock> lock_;  // SQLite in a file: its holder is the relay
   bool unwitnessed_ = false;              // rows were read since the witness was last advanced
   bool failed_ = false;                   // the last request for data
@@ -363,12 +347,33 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
     if (!answer.ok || answer.went_back) co_return answer;
     blocked_.forget();
   }
-  answer = co_await mark_and_read(std::move(trip), failure);
+  answer = co_await mark_and_read(trip, failure);
+  // A request that is repeated can have deleted a row already, whose id SQLite gives out again.
+  if (answer.ok && !answer.went_back && !(failed_ && syntax_.embedded))
+    co_await mark_changed(trip, answer, failure);
   failed_ = !answer.ok;
   co_return answer;
 }
 
-async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip trip, Error* failure) {
+// The read is repeated, because it has found the changed rows as due.
+async<> OutboxStore::mark_changed(DataTrip& trip, relay::DataAnswer& answer, Error* failure) {
+  Result<DataTrip> again = co_await changed_.marks_again(trip, answer.refused);
+  if (!again) {
+    *failure = std::move(again.error());
+    answer = relay::DataAnswer();
+    co_return;
+  }
+  const size_t marks = again->sent.size() + again->failed.size();
+  if (marks == 0) co_return;
+  again->read = std::move(trip.read);
+  relay::DataAnswer second = co_await mark_and_read(*again, failure);
+  second.refused += answer.refused - marks;
+  second.purged = answer.purged;
+  second.purge_on = answer.purge_on;
+  answer = std::move(second);
+}
+
+async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip& trip, Error* failure) {
   relay::DataAnswer answer;
   if (trip.purge > 0) {  // uses separate transactions; the request can also have marks
     answer = co_await purge(trip.purge, failure);
@@ -394,7 +399,7 @@ async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip trip, Error* failur
   const bool witnessed =
       !options_.leases && (unwitnessed_ || !trip.sent.empty() || !trip.failed.empty());
   if (witnessed) commands.push_back(leases_.witness().advance());
-  if (!trip.sent.empty() && options_.shape.fenced)
+  if ((!trip.sent.empty() || !trip.failed.empty()) && options_.shape.fenced)
     if (std::optional<sql::Command> fence = fence_.fence()) commands.push_back(std::move(*fence));
   // Lock the lease, so that a failure mark cannot overwrite the next owner's work and two relays
   // cannot copy the same row.
@@ -467,25 +472,8 @@ async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip trip, Error* failur
     co_await read_past_bursts(*trip.read, read(*trip.read, jump), rows);
   answer.rows.reserve(rows.size());
   if (options_.shape.by_name() && syntax_.dynamic_types) sort_by_creation(rows);
-  for (List& row : rows) {
-    RelayRow out;
-    out.id = sql::integer(row[kColId]);
-    out.bucket = static_cast<int>(sql::integer(row[kColBucket]));
-    out.attempts = static_cast<int>(sql::integer(row[kColAttempts]));
-    out.key = row[kColKey].to_text();
-    if (const std::optional<int64_t> ms = row[kColExpiresIn].to_int())
-      out.expires_in = milliseconds(*ms);
-    if (const Result<WallTime> at = to_moment(row[kColCreatedAt]))
-      out.age = std::chrono::duration_cast<milliseconds>(clock_.wall() - *at);
-    out.fingerprint = sql::integer(row.back());
-    row.pop_back();
-    if (options_.shape.by_name()) {
-      out.name = row.back().to_text();
-      row.pop_back();
-    }
-    out.columns = std::move(row);
-    answer.rows.push_back(std::move(out));
-  }
+  for (List& row : rows)
+    answer.rows.push_back(relay_row(std::move(row), options_.shape, clock_.wall()));
   co_return answer;
 }
 

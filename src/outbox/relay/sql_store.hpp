@@ -6,6 +6,7 @@
 #include <string>
 
 #include "drom/rt/clock.hpp"
+#include "outbox/relay/changed_rows.hpp"
 #include "outbox/relay/relay_store.hpp"
 #include "outbox/table/shape.hpp"
 #include "outbox/table/sql.hpp"
@@ -33,6 +34,8 @@ struct StoreOptions {
   // Those that it shares with other tables; then it only does data().
   const sql::Leases* leases = nullptr;
   const std::string* server = nullptr;  // that has renewed them; for a table that is not fenced
+  ChangedRow changed_row = ChangedRow::compare;
+  ChangedRows::Warn warn = {};
 };
 
 // The store in the tables of a database. `database` and `clock` outlive it.

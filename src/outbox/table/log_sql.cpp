@@ -109,25 +109,36 @@ void add_keys(const std::string& table, LogStatements& out) {
       {{"table", table}, {"unsent", std::string(kUnsent)}});
 }
 
-void add_log(const std::string& table, LogStatements& out) {
+// A text becomes a JSON string in a json column, and is read back as that text.
+std::string held_value(const std::string& column, bool json) {
+  return "coalesce(" + (json ? "to_json(l." + column + ")" : "l." + column + "::text") + ", h." +
+         column + ")";
+}
+
+void add_log(const std::string& table, JsonColumns held, LogStatements& out) {
   // Rows read from the log are copied by id. Others are passed whole, because the stream can
   // deliver a row before a statement can see it.
   out.hold = fill(
       R"(INSERT INTO {table} (event_id, key, type, payload, payload_bytes, headers, created_at,
   available_at, expires_at, status, attempts, next_attempt_at, last_error)
 SELECT coalesce(l.event_id, h.event_id, gen_random_uuid()::text), coalesce(l.key, h.key),
-  coalesce(l.type, h.type), coalesce(l.payload, h.payload),
-  coalesce(l.payload_bytes, decode(h.payload_bytes, 'hex')), coalesce(l.headers, h.headers),
+  coalesce(l.type, h.type), {payload},
+  coalesce(l.payload_bytes, decode(h.payload_bytes, 'hex')), {headers},
   coalesce(l.created_at, h.created_at, now()),
   CASE WHEN coalesce(l.available_at, h.available_at) > now()
     THEN coalesce(l.available_at, h.available_at) END, coalesce(l.expires_at, h.expires_at),
   h.status, h.attempts, {held_at}, h.error
 FROM jsonb_to_recordset($1::text::jsonb) AS h(n bigint, id bigint, status text, attempts integer,
-  delay float8, error text, event_id text, key text, type text, payload text, payload_bytes text,
-  headers text, created_at timestamptz, available_at timestamptz, expires_at timestamptz)
+  delay float8, error text, event_id text, key text, type text, payload {payload_type}, payload_bytes text,
+  headers {headers_type}, created_at timestamptz, available_at timestamptz, expires_at timestamptz)
 LEFT JOIN {table}_log AS l ON l.id = h.id
 WHERE h.id = 0 OR l.id IS NOT NULL ORDER BY h.n)",
-      {{"table", table}, {"held_at", std::string(kHeldAt)}});
+      {{"table", table},
+       {"held_at", std::string(kHeldAt)},
+       {"payload", held_value("payload", held.payload)},
+       {"headers", held_value("headers", held.headers)},
+       {"payload_type", held.payload ? "json" : "text"},
+       {"headers_type", held.headers ? "json" : "text"}});
   // A single statement, so the rows match pg_current_snapshot().
   out.read_batch = fill(
       R"(WITH b AS MATERIALIZED (SELECT {row} FROM {table}_log
@@ -256,12 +267,12 @@ ORDER BY h.n)",
   return out;
 }
 
-LogStatements make_log_statements(const std::string& table) {
+LogStatements make_log_statements(const std::string& table, JsonColumns held) {
   LogStatements out;
   add_lease(log_table(table), out);
   add_keys(table, out);
   add_marks(log_table(table) + "_mark", out);
-  add_log(table, out);
+  add_log(table, held, out);
   add_rotation(table, out);
   return out;
 }

@@ -110,7 +110,13 @@ std::string message_prefix(std::string_view table);
 // The list that `hold` takes.
 std::string holds_json(const std::vector<Hold>& holds);
 
-LogStatements make_log_statements(const std::string& table);
+// Which columns of a table have the type json or jsonb.
+struct JsonColumns {
+  bool payload = false;
+  bool headers = false;
+};
+// `held` describes `table`, which takes the held rows. The columns of the log can have any type.
+LogStatements make_log_statements(const std::string& table, JsonColumns held = {});
 // Only the lease, the held rows and the checkpoints: for a log that has no tables of ours.
 LogStatements make_stream_statements(const std::string& table, const std::string& marks);
 

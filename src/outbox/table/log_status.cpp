@@ -10,17 +10,20 @@
 
 namespace drom::outbox {
 
+async<Result<JsonColumns>> json_columns(sql::Database& database, std::string table) {
+  const Result<sql::CatalogTable> found = co_await sql::read_catalog(database, std::move(table));
+  if (!found) co_return found.error();
+  const auto is_json = [&](std::string_view name) {
+    const sql::CatalogColumn* const column = found->find(name);
+    return column && column->type.starts_with("json");
+  };
+  co_return JsonColumns{is_json("payload"), is_json("headers")};
+}
+
 async<Result<void>> prepare_log_tables(sql::Database& database, std::string table, bool create) {
   const std::string marks = log_table(table) + "_mark";
   Result<bool> there = co_await sql::table_exists(database, marks, table);
   if (!there) co_return std::move(there.error());
-  const Result<sql::CatalogTable> held = co_await sql::read_catalog(database, table);
-  if (!held) co_return held.error();
-  for (const sql::CatalogColumn& column : held->columns)
-    if (column.type.starts_with("json") && (column.name == "payload" || column.name == "headers"))
-      co_return Error(ErrorKind::config,
-                      "log and CDC mode need a text as " + column.name + " of table " + table,
-                      "ALTER TABLE " + table + " ALTER " + column.name + " TYPE text");
   if (!*there) {
     // The log of a subscriber lies beside its table.
     const std::string stored = sql::in_store_schema(database, table);

@@ -8,8 +8,12 @@
 #include "drom/base/time.hpp"
 #include "drom/rt/async.hpp"
 #include "drom/sql/database.hpp"
+#include "outbox/table/log_sql.hpp"
 
 namespace drom::outbox {
+
+// None for a table that does not exist.
+async<Result<JsonColumns>> json_columns(sql::Database& database, std::string table);
 
 // Creates the log tables of `table` when they do not exist and `create` is set, and checks that
 // they have the columns we need; the claim table is there already. Errors of kind config say what

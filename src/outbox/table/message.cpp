@@ -89,8 +89,10 @@ void mark_received(const List& names, Headers& headers) {
 Result<void> restore_headers(const Value& stored, Exchange& exchange) {
   Headers& headers = exchange.message.headers;
   const std::string_view text = stored.raw();
-  if (text.empty()) return {};
-  Result<Value> parsed = parse_json(text);
+  if (text.empty() && !stored.is_object()) return {};
+  Result<Value> parsed = stored.is_object() ? Result<Value>(stored) : parse_json(text);
+  // A json column holds the text of a log's row as a string.
+  if (parsed && parsed->is_text()) parsed = parse_json(std::string(parsed->raw()));
   if (!parsed || !parsed->is_object())
     return Error(ErrorKind::data, "the column headers holds no JSON object",
                  "write it like {\"content-type\": \"application/json\"}, or leave it null");
@@ -110,7 +112,7 @@ Result<void> restore_headers(const Value& stored, Exchange& exchange) {
 // External writers seldom specify a content type.
 bool looks_like_json(const Value& body) {
   constexpr std::string_view kBlank = " \t\r\n";
-  if (!body.is_text()) return false;
+  if (!body.is_text()) return body.is_object() || body.is_list();
   const std::string_view text = body.raw();
   const size_t first = text.find_first_not_of(kBlank);
   if (first == std::string_view::npos) return false;

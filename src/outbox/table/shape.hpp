@@ -41,6 +41,7 @@ struct TableShape {
   std::string sql_table;       // as written in statements
   std::string trouble_prefix;  // trouble_name.hpp
   bool fenced = true;          // false: the leases are in another database of the server
+  bool json_as_text = false;   // our table: a payload of a JSON type is read as its text
 
   // Foreign tables only. `sequence` orders the rows and names them; it is what ids mean.
   Column sequence;

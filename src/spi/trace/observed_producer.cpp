@@ -1,5 +1,6 @@
 #include "spi/trace/observed_producer.hpp"
 #include "model/attachment.hpp"
+#include "spi/attachments/crash_suspect.hpp"
 
 namespace drom {
 
@@ -18,10 +19,14 @@ std::unique_ptr<ObservedProducer> ObservedProducer::at(Probe& probe,
 }
 
 async<> ObservedProducer::send(Batch& batch, Scope& scope) {
-  const bool chosen = options_.way && options_.way->chooses_url && !batch.empty();
-  const auto all = chosen ? attached<Destinations>(batch.front()) : nullptr;
-  return all && !all->closed() ? all->send(options_.address, *options_.way, *inner_, batch, scope)
-                               : inner_->run(batch, scope);
+  if (batch.empty() || !batch.front().attachments) return inner_->run(batch, scope);
+  const auto all = options_.way ? attached<Destinations>(batch.front()) : nullptr;
+  async<> work = all && !all->closed()
+                     ? all->send(options_.address, *options_.way, *inner_, batch, scope)
+                     : inner_->run(batch, scope);
+  const auto suspect = options_.carries ? attached<CrashSuspect>(batch.front()) : nullptr;
+  if (suspect) return send_as_suspect(suspect, std::move(work), scope.clock);
+  return work;
 }
 
 async<> ObservedProducer::run_in_spans(Batch& batch, Scope& scope) {

@@ -1,22 +1,14 @@
 #include "sql/checkup/rights.hpp"
+#include "sql/tokens.hpp"
 
 namespace drom::sql {
 namespace {
 
 // EXPLAIN before another first word, such as ANALYZE, could run the statement.
-bool can_be_explained(std::string_view text) {
-  while (true) {
-    text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
-    const std::string_view end = text.starts_with("--")    ? "\n"
-                                 : text.starts_with("/* ") ? "*/"
-                                                           : "";
-    if (end.empty() || text.find(end) == std::string_view::npos) break;
-    text.remove_prefix(text.find(end) + end.size());
-  }
-  const std::string_view verb = text.substr(0, text.find_first_of(" \t\r\n(*"));
-  return std::ranges::any_of(
-      std::array{"SELECT", "INSERT", "UPDATE", "DELETE", "WITH", "REPLACE", "MERGE", "VALUES"},
-      [&](const char* known) { return iequals(verb, known); });
+bool can_be_explained(std::string_view text, const Syntax& syntax) {
+  const std::vector<std::string_view> tokens = sql_tokens(text, &syntax);
+  return !tokens.empty() &&
+         is_one_of(tokens.front(), "select insert update delete with replace merge values");
 }
 
 // What follows `marker`, without quotes and without the schema or table before a dot.
@@ -67,7 +59,7 @@ async<> examine_statements(Database& database, const Promised& promised,
   const Syntax& syntax = Syntax::of(database.dialect());
   const ServerChecks* const checks = syntax.checks;
   for (const Command& statement : statements) {
-    if (!can_be_explained(statement.sql)) {
+    if (!can_be_explained(statement.sql, syntax)) {
       out.skip("the database cannot check this kind of statement without running it");
       continue;
     }

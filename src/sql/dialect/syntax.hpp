@@ -97,6 +97,10 @@ struct Syntax {
   // How the statements of routes are read.
   Required<char> quote;     // of names; unless it is ", that one encloses a text
   Flag backslash_escapes;   // in every text
+  Flag tagged_texts;        // $tag$ ... $tag$, and E'...' with backslash escapes
+  Flag hash_comments;       // # begins one, and -- does only before a blank
+  Flag nested_comments;     // of the form /* ... */
+  Flag code_comments;       // /*! ... */ is executed
   Flag user_variables;      // @name is a variable, and $ can begin a name
   Flag declared_variables;  // but only after DECLARE, or as the name of an argument
   Flag bracket_names;       // [a name]

@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "rt/failpoint.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/driver_error.hpp"
 #include "sql/isolation.hpp"
 #include "sql/mysql/mysql_error.hpp"
@@ -32,7 +33,7 @@ bool changes_rows(std::string_view sql) {
 constexpr unsigned kOtherColumns = 2057;
 
 bool returns_all_columns(std::string_view sql) {
-  const std::vector<std::string_view> tokens = sql_tokens(sql);
+  const std::vector<std::string_view> tokens = sql_tokens(sql, &kMysql);
   const auto clause =
       std::ranges::find_if(tokens, [](auto one) { return is_one_of(one, "returning"); });
   return std::find(clause, tokens.end(), "*") != tokens.end();

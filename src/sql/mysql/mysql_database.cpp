@@ -4,6 +4,7 @@
 
 #include "rt/outside.hpp"
 #include "sql/blocking/lane_driver.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/tokens.hpp"
 
 namespace drom::sql {
@@ -12,7 +13,7 @@ namespace {
 constexpr milliseconds kLockedPause{1000};
 
 bool can_be_repeated(const std::string& script) {
-  return std::ranges::all_of(sql_statements(script), [](const auto& one) {
+  return std::ranges::all_of(sql_statements(script, &kMysql), [](const auto& one) {
     return begins_with(one, "create table if not exists") ||
            begins_with(one, "drop table if exists") || begins_with(one, "delete from drom_lease");
   });

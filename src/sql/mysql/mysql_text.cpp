@@ -4,6 +4,9 @@
 #include <algorithm>
 #include <charconv>
 
+#include "sql/dialect/syntax.hpp"
+#include "sql/quoting.hpp"
+
 namespace drom::sql {
 namespace {
 
@@ -13,32 +16,6 @@ constexpr size_t kValuesMax = 65'535;  // the protocol counts placeholders in 16
 bool is_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || is_digit(c) || c == '_' || c == '$' ||
          static_cast<unsigned char>(c) >= 0x80;
-}
-
-// The position after the quoted text or comment that starts at `at`; `at` if there is none.
-size_t skip(std::string_view sql, size_t at) {
-  const char c = sql[at];
-  const auto after = [&](std::string_view mark, size_t from) {
-    const size_t found = sql.find(mark, from);
-    return found == std::string_view::npos ? sql.size() : found + mark.size();
-  };
-  if (c == '\'' || c == '"') {
-    // A doubled quote is two quoted texts side by side, which comes to the same.
-    size_t end = at + 1;
-    while (end < sql.size() && sql[end] != c) end += sql[end] == '\\' ? 2 : 1;
-    return std::min(end + 1, sql.size());
-  }
-  if (c == '`') return after("`", at + 1);
-  if (c == '#') return after("\n", at);
-  const std::string_view rest = sql.substr(at);
-  if (rest.starts_with("--") && (rest.size() == 2 || static_cast<unsigned char>(rest[2]) <= ' '))
-    return after("\n", at);
-  if (rest.starts_with("/*")) {
-    // `/*! ... */` and `/*M! ... */` are executed, unlike other comments.
-    if (rest.starts_with("/*!") || rest.starts_with("/*M!")) return at;
-    return after("*/", at + 2);
-  }
-  return at;
 }
 
 Error syntax_error(std::string what, std::string hint) {
@@ -59,9 +36,9 @@ Result<MysqlText> translate_parameters(std::string_view sql) {
   out.sql.reserve(sql.size());
   size_t at = 0;
   while (at < sql.size()) {
-    if (const size_t end = skip(sql, at); end > at) {
-      out.sql += sql.substr(at, end - at);
-      at = end;
+    if (const Enclosed enclosed = enclosed_at(sql, at, &kMysql)) {
+      out.sql += sql.substr(at, enclosed.size);
+      at += enclosed.size;
       continue;
     }
     const char c = sql[at];

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "machines/backoff.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/schemas.hpp"
 #include "sql/tokens.hpp"
@@ -40,7 +41,7 @@ class ScriptRun {
       : core_(core),
         session_(session),
         text_(text),
-        statements_(sql_statements(text)),
+        statements_(sql_statements(text, &kPostgres)),
         yields_(kind == PgScript::own &&
                 std::ranges::none_of(statements_,
                                      [](const Tokens& one) {

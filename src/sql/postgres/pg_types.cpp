@@ -5,6 +5,7 @@
 #include <string>
 
 #include "drom/model/headers.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/tokens.hpp"
 
 namespace drom::sql {
@@ -88,7 +89,7 @@ size_t unknown_parameter(std::string_view state, std::string_view message) {
 }
 
 std::set<std::string> tables_named_in(const Command& command) {
-  const std::vector<std::string_view> tokens = sql_tokens(command.sql);
+  const std::vector<std::string_view> tokens = sql_tokens(command.sql, &kPostgres);
   std::set<std::string> out;
   if (tokens.empty() ||
       !is_one_of(tokens[0], "select insert update delete merge with table values ("))

@@ -113,7 +113,10 @@ Result<void> make_sqlserver_bean(const std::string& name, const Config& config,
 }  // namespace
 
 BeanInfo sqlserver_bean() {
-  return {"drom.sqlserver", sqlserver_spec, make_sqlserver_bean, {"drom.mssql"}};
+  return {
+      "drom.sqlserver", sqlserver_spec, make_sqlserver_bean, {"drom.mssql"}, {}, [](const Config&) {
+        return true;
+      }};
 }
 
 Result<std::shared_ptr<Database>> make_sqlserver_from(const std::string& name,

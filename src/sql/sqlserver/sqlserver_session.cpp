@@ -3,6 +3,7 @@
 #include "base/utf8.hpp"
 #include "rt/failpoint.hpp"
 #include "sql/column.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/driver_error.hpp"
 #include "sql/isolation.hpp"
 #include "sql/route_call.hpp"
@@ -168,7 +169,8 @@ Result<Rows> SqlServerSession::execute(const Command& command) {
   const TextsAs texts = narrow ? TextsAs::narrowest : TextsAs::unicode;
   Result<Rows> rows = execute_as(command, texts);
   const auto did_not_compile = [&](const char* type) {
-    return !rows && rows.error().type == type && sql_statements(command.sql).size() == 1 &&
+    return !rows && rows.error().type == type &&
+           sql_statements(command.sql, &kSqlserver).size() == 1 &&
            run(direct_, std::string(kStateQuery)) && in_transaction() == begun_;
   };
   if (did_not_compile(kUntypedNull)) rows = execute_as(command, texts, "CAST(NULL AS nvarchar(1))");
@@ -191,7 +193,7 @@ Result<Rows> SqlServerSession::execute(const Command& command) {
   // Babelfish counts no rows that OUTPUT returns.
   if (rows->affected == 0 && !rows->rows.empty() &&
       is_one_of(leading_word(command.sql), "insert update delete") &&
-      sql_statements(command.sql).size() == 1)
+      sql_statements(command.sql, &kSqlserver).size() == 1)
     rows->affected = std::ssize(rows->rows);
   return rows;
 }

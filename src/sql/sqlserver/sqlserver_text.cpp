@@ -4,6 +4,7 @@
 
 #include "base/text.hpp"
 #include "base/to_number.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/driver_error.hpp"
 #include "sql/route_call.hpp"
 #include "sql/tokens.hpp"
@@ -23,20 +24,8 @@ std::string_view take_token(std::string_view& text) {
   size_t end = 1;
   if (is_word_part(text[0])) {
     while (end < text.size() && is_word_part(text[end])) ++end;
-  } else if (text.starts_with("--")) {
-    end = text.find('\n');
-  } else if (text.starts_with("/*")) {
-    end = 2;
-    for (int depth = 1; depth > 0 && end < text.size();) {
-      const int step = text.substr(end, 2) == "/*" ? 1 : text.substr(end, 2) == "*/" ? -1 : 0;
-      depth += step;
-      end += step == 0 ? 1 : 2;
-    }
-  } else if (text[0] == '\'' || text[0] == '"' || text[0] == '[') {
-    const char closing = text[0] == '[' ? ']' : text[0];
-    end = text.find(closing, 1);
-    while (end < text.size() - 1 && text[end + 1] == closing) end = text.find(closing, end + 2);
-    if (end != kNone) ++end;
+  } else if (const Enclosed enclosed = enclosed_at(text, 0, &kSqlserver)) {
+    end = enclosed.size;
   }
   const std::string_view out = text.substr(0, end);
   text.remove_prefix(out.size());
@@ -106,7 +95,7 @@ std::vector<std::string> split_batches(std::string_view script) {
       out.back() += take_token(script);
     }
   }
-  std::erase_if(out, [](const std::string& one) { return sql_tokens(one).empty(); });
+  std::erase_if(out, [](const std::string& one) { return sql_tokens(one, &kSqlserver).empty(); });
   return out;
 }
 

@@ -13,7 +13,7 @@
 namespace drom::sql {
 namespace {
 
-constexpr SQLSMALLINT kUdt = -151, kTime = -154, kOffsetTime = -155;
+constexpr SQLSMALLINT kUdt = -151, kTimeOfDay = -154, kOffsetTime = -155;
 constexpr size_t kShortBytes = 8000;  // more needs a type with (max)
 constexpr size_t kDecimalDigitsMax = 38;
 
@@ -122,7 +122,7 @@ class ColumnReader {
       case SQL_NUMERIC:
       case SQL_TYPE_DATE:
       case SQL_TYPE_TIME:
-      case kTime:
+      case kTimeOfDay:
       case kOffsetTime: return whole(SQL_C_CHAR, 1, bytes_) ? printed_value(type, bytes_) : Value();
       default: return whole(SQL_C_WCHAR, 1, units_) ? Value(from_utf16(units_)) : Value();
     }

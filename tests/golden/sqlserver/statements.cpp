@@ -213,6 +213,8 @@ class SqlWriters {
       trip.read->untried = read == 2;
       trip.purge = 1;
       run(store->data(trip, &failure));
+      outbox::ChangedRows changed(db_, shape, outbox::ChangedRow::compare, {});
+      run(changed.marks_again(trip, 1));
     }
     finds_ = Finds::no_rows;  // the database has gone back in time
     run(store->lease({}, &failure));
@@ -260,8 +262,9 @@ class SqlWriters {
     run(sql::lease_holders(db_));
     const outbox::OutboxServices services{engine_.context().shard(), db_};
     outbox::CrashGuard guard(services, table);
-    run(guard.arm());
-    run(guard.begin(Batch(1)));
+    run(guard.arm(0));
+    Batch begun(1);
+    run(guard.begin(begun));
     outbox::OutboxWork fed(
         db_, clock(), {.shape = outbox::own_shape(table), .name = "o", .subscribers = {"billing"}});
     db_.values["payload"] = Value();  // it is in payload_bytes

@@ -71,6 +71,11 @@ bool are_twins(const Processes& processes) {
   return shared && stores.size() == 1;
 }
 
+bool runs_here(const admin::LocalEngine& process) {
+  std::error_code ignored;
+  return std::filesystem::equivalent(process.folder, ".", ignored);
+}
+
 Result<Processes> chosen_processes(const Where& where, bool only_one) {
   const std::string& wanted = where.process;
   const Processes all = admin::local_engines();
@@ -87,10 +92,7 @@ Result<Processes> chosen_processes(const Where& where, bool only_one) {
                  "these run: " + names_of(all));
   if (!only_one || out.size() == 1) return out;
   Processes here = out;
-  std::erase_if(here, [](const admin::LocalEngine& process) {
-    std::error_code ignored;
-    return !std::filesystem::equivalent(process.folder, ".", ignored);
-  });
+  std::erase_if(here, std::not_fn(runs_here));
   if (here.size() == 1) return here;
   if (here.empty()) here = out;
   if (where.any_twin && are_twins(here)) return Processes{here.front()};
@@ -113,6 +115,9 @@ Clients connect_to(const Where& where, bool only_one, int& exit_code) {
       out.push_back(local_client(process));
       if (!alone) out.back()->flags = " --process " + std::to_string(process.pid);
     }
+    if (only_one && where.process.empty() && where.names_choice)
+      note("asking " +
+           (runs_here(processes->front()) ? out.front()->title : printable(names_of(*processes))));
   } else {
     exit_code = fail(processes.error());
   }

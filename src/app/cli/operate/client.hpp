@@ -52,6 +52,7 @@ struct Where {
   bool all_schemas = false;  // of the database at `url`
   AddStores stores;          // of that database; null: all that it holds
   bool needs_token = true;   // false: a port at `url` gets that of the environment, or none
+  bool names_choice = true;  // says on standard error which process it has chosen
   bool any_twin = false;     // of several processes with the same stored work, any can answer
 };
 inline constexpr const char* kHowToOpenThePort =

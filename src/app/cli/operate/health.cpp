@@ -12,7 +12,8 @@ namespace {
 constexpr milliseconds kProbePatience{3000};
 
 // The probes need no token. A process on a read-only file system has no runtime file.
-std::unique_ptr<Client> probed_process(const Where& where) {
+std::unique_ptr<Client> probed_process(Where where) {
+  where.names_choice = false;  // probes compare the whole output
   std::string url = where.url;
   const std::string port = environment_variable("DROM_MANAGEMENT_PORT").value_or("");
   if (url.empty() && where.process.empty() && !port.empty() && admin::local_engines().empty())

@@ -1,9 +1,47 @@
 #include "app/cli/operate/verb.hpp"
 
+#include <filesystem>
+
+#include "app/cli/operate/words.hpp"
+
 namespace drom::cli::operate {
 
-int ask_one(const Options& options, const Command& command) {
+namespace {
+
+// `drom dlq list routes.yaml` means --routes, as with `drom status`. A plain word can be a key.
+void take_sources(Options& options) {
+  Where& where = options.where;
+  if (!where.url.empty() || !where.process.empty() || !where.routes.files.empty()) return;
+  std::erase_if(options.texts, [&](const std::string& name) {
+    std::error_code ignored;
+    const bool is_routes = std::filesystem::is_directory(name, ignored)
+                               ? name == "." || name.find('/') != std::string::npos
+                               : name.ends_with(".yaml") || name.ends_with(".yml");
+    if (!std::filesystem::exists(name, ignored) || !(is_routes || names_database(name)))
+      return false;
+    if (is_routes)
+      where.routes.files.push_back(name);
+    else if (where.url.empty())
+      where.url = name;
+    else
+      return false;
+    note("note: " + printable(name) + " is taken for " + (is_routes ? "--routes" : "--url") +
+         "; write --key if it is a key");
+    return true;
+  });
+}
+
+}  // namespace
+
+bool names_database(const std::string& name) {
+  return name.find("://") != std::string::npos || name.ends_with(".db") ||
+         name.ends_with(".sqlite") || name.ends_with(".sqlite3");
+}
+
+int ask_one(const Options& given, const Command& command) {
   int code = kFailed;
+  Options options = given;
+  if (options.scope == Scope::dead) take_sources(options);
   // A selection such as --all must not reach the work of other applications.
   Where where = options.where;
   where.any_twin = true;

@@ -14,6 +14,8 @@ using Ask = std::function<int(const Options&, const Command&)>;
 inline constexpr const char* kWhom =
     "\n\nWithout --url or route files it asks a process of this user that has --management-port.\n";
 
+// True for a URL, and for the name of a SQLite file.
+bool names_database(const std::string& name);
 // Connects to what the options name, and runs the command. Returns the exit code.
 int ask_one(const Options& options, const Command& command);
 // repair() as a command.

@@ -42,8 +42,7 @@ void edits(Verb& verb) {
 int ask_all_of_files(const Options& given, const Command& command) {
   Options options = given;
   for (const std::string& name : given.texts) {
-    const bool is_url = name.find("://") != std::string::npos || name.ends_with(".db") ||
-                        name.ends_with(".sqlite") || name.ends_with(".sqlite3");
+    const bool is_url = names_database(name);
     if (is_url && !options.where.url.empty())
       return fail(Error(ErrorKind::config, "status takes one database", "run it for each"));
     if (is_url)

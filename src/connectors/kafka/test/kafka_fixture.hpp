@@ -17,6 +17,7 @@
 #include "generated/plugins.hpp"
 #include "rt/real_clock.hpp"
 #include "support/endpoints.hpp"
+#include "support/slowdown.hpp"
 
 namespace drom::testing {
 
@@ -220,9 +221,9 @@ class KafkaTest : public ::testing::Test {
     out.message.body = std::move(body);
     return out;
   }
-  // Lets everything go on until `done`, at most twenty seconds.
+  // Lets everything go on until `done`; false if that takes too long.
   bool until(const std::function<bool()>& done) {
-    const SteadyTime deadline = harness.clock().steady() + std::chrono::seconds(20);
+    const SteadyTime deadline = harness.clock().steady() + slowed(std::chrono::seconds(20));
     while (!done()) {
       if (harness.clock().steady() >= deadline) return false;
       harness.run(harness.clock().sleep(milliseconds(10)));

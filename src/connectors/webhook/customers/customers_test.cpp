@@ -73,6 +73,7 @@ class Customers : public testing::ReceiverTest {
   void answer(int status, const std::string& retry_after = "") {
     mock("got").reply([=, this](Exchange& request) {
       times.push_back(std::chrono::floor<milliseconds>(engine.clock().steady().time_since_epoch()));
+      real_times.push_back(std::chrono::steady_clock::now());
       if (status == 200) return;
       request.message.headers.clear();
       request.message.headers.set("CamelHttpResponseCode", status);
@@ -82,6 +83,7 @@ class Customers : public testing::ReceiverTest {
   }
 
   std::vector<milliseconds> times;
+  std::vector<SteadyTime> real_times;
 };
 
 TEST_F(Customers, APrivateAddressIsRefusedAtTheApiAndAfterDnsHasChanged) {
@@ -121,7 +123,9 @@ TEST_F(Customers, AttemptsFollowTheScheduleAndThenEnd) {
   size_t i = 0;
   for (const milliseconds wait :
        {milliseconds(5000), milliseconds(60'000), milliseconds(180'000)}) {
-    EXPECT_GE(times[i + 1] - times[i], wait * 4 / 5);
+    // The clock of SQLite adds the real time to the virtual one, in whole milliseconds.
+    const auto real = std::chrono::ceil<milliseconds>(real_times[i + 1] - real_times[i]);
+    EXPECT_GE(times[i + 1] - times[i] + real, wait * 4 / 5);
     EXPECT_LE(times[i + 1] - times[i], wait + milliseconds(600));
     ++i;
   }

@@ -158,7 +158,8 @@ Result<void> make_service(const std::string& name, const Config& config, BuildCo
 }  // namespace
 
 void register_service_bean(Registry& registry) {
-  registry.add(BeanInfo{"drom.webhooks", service_spec, make_service, {}});
+  registry.add(BeanInfo{
+      "drom.webhooks", service_spec, make_service, {}, {}, [](const Config&) { return true; }});
 }
 
 }  // namespace drom::webhooks

@@ -47,6 +47,7 @@ TenantPtr Tenants::make(const std::string& place) {
   out->shape = own_shape((out->own ? "" : syntax_.quoted(place) + ".") + options_.table);
   out->shape.ordering = options_.policy.ordering;
   out->shape.fenced = !out->own;
+  out->shape.json_as_text = options_.json_as_text.value_or(true);
   sql::Database& source = out->own ? *out->own : database_;
   out->database = sql_.settings ? sql::with_settings(source, sql_.settings())
                                 : std::shared_ptr<sql::Database>(out->own, &source);

@@ -10,7 +10,7 @@ namespace {
 // assigned while the writer holds its locks. Never uses "id > last", because ids become visible out
 // of order. The blocker's index holds only rows in backoff and parked ones.
 constexpr const char* kOwnRead =
-    R"({with}SELECT t.id, t.bucket, t.event_id, t.key, t.type, t.payload{text}, t.payload_bytes, t.headers{text},
+    R"({with}SELECT t.id, t.bucket, t.event_id, t.key, t.type, {payload}, t.payload_bytes, t.headers{text},
   t.attempts, t.created_at, {expires_in}, {fingerprint}
 FROM {table} AS t
 WHERE t.status = 'due'{buckets}
@@ -113,7 +113,7 @@ VALUES (coalesce($1{text}, {uuid}), $2{text}, $3{text}, $4, $5{bytea}, $6, {avai
   const std::string read =
       sql::fill(shape.foreign() ? kForeignRead : kOwnRead,
                 {{"waits", waits_for(shape.ordering, "w.key = {key} AND w.key <> ''")},
-                 {"payload", parts.payload},
+                 {"payload", shape.foreign() ? parts.payload : "t." + own_payload(shape)},
                  {"fence", parts.fence}});
   add_reads(syntax, shape, read, among_ids(syntax, bucket, "$4"), out);
   add_standard_mark(syntax, shape, sent, out);

@@ -12,6 +12,11 @@ void add_reads(const Syntax& syntax, const TableShape& shape, const std::string&
 // Whether row `w` is one that row `t` has to wait for, given their keys; `keyed` compares these.
 std::string waits_for(Ordering ordering, std::string_view keyed);
 
+// The payload column of our table, to be filled by a Syntax.
+inline std::string own_payload(const TableShape& shape) {
+  return shape.json_as_text ? "payload{text}" : "payload";
+}
+
 // For a database with ON CONFLICT and UPDATE FROM, whose marks run in one transaction.
 struct StandardParts {
   std::string failed_marks;  // the list $1 of mark_failed as a table `m`

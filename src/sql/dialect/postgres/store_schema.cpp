@@ -24,7 +24,7 @@ std::string in_store_schema(const Database& database, const std::string& table) 
 std::string place_stores(std::string_view script, const std::string& schema) {
   std::string out;
   const char* copied = script.data();
-  for (const std::vector<std::string_view>& tokens : sql_statements(script)) {
+  for (const std::vector<std::string_view>& tokens : sql_statements(script, &kPostgres)) {
     const char* const before = begins_with(tokens, "create table") ? "exists" : "on into";
     for (size_t i = 1; i < tokens.size() && !schema.empty(); ++i) {
       if (!is_one_of(tokens[i - 1], before) || !tokens[i].starts_with("drom_") ||

@@ -7,8 +7,8 @@ namespace {
 std::string read_ahead_statement(const Syntax& syntax, const TableShape& shape) {
   const std::string fingerprint = fingerprint_sql(syntax, shape, "t");
   const sql::OneMoment& now = syntax.one_moment;
-  const std::string text =
-      R"(SELECT id, bucket, event_id, key, type, payload::text, payload_bytes, headers::text, attempts, created_at,
+  const std::string text = "SELECT id, bucket, event_id, key, type, " + own_payload(shape) +
+                           R"(, payload_bytes, headers::text, attempts, created_at,
   {expires_in}, {fingerprint}
 FROM (SELECT t.*, sum(coalesce(octet_length(t.payload::text), 0)
     + coalesce(octet_length(t.payload_bytes), 0) + coalesce(octet_length(t.headers::text), 0))
