@@ -2,11 +2,10 @@
 import contextlib
 import http.client
 import sqlite3
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from browser import PROGRAM, BrowserCase, expect
+from http_mock import HttpMock
 from service import Service, data_folder, free_port
 
 TOKEN, READER = "write+0123456789/abcdef=", "read-0123456789abcdef"
@@ -62,24 +61,12 @@ class DeskCase(BrowserCase):
         """From now on the console is reached through a proxy that knows only this path."""
         port = self.port
 
-        class Forward(BaseHTTPRequestHandler):
-            def do_GET(self):
-                if not self.path.startswith(prefix + "/"):
-                    return self.send_error(404)
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                with contextlib.suppress(OSError), contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
-                    connection.request(self.command, self.path.removeprefix(prefix), body or None, dict(self.headers))
-                    answer = connection.getresponse()
-                    self.send_response_only(answer.status)
-                    for name, value in answer.getheaders():
-                        self.send_header(name, value)
-                    self.end_headers()
-                    self.wfile.write(answer.read())
-                return None
+        def forward(request):
+            if not request.path.startswith(prefix + "/"):
+                return 404
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
+                connection.request(request.command, request.path.removeprefix(prefix), request.body or None, dict(request.headers))
+                answer = connection.getresponse()
+                return answer.status, answer.read(), answer.getheaders()
 
-            do_POST = do_GET
-
-        proxy = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Forward))
-        threading.Thread(target=proxy.serve_forever, args=[0.02], daemon=True).start()
-        self.addCleanup(proxy.shutdown)
-        self.url = f"http://127.0.0.1:{proxy.server_port}{prefix}/"
+        self.url = f"{self.enterContext(HttpMock(forward)).url}{prefix}/"

@@ -1,11 +1,10 @@
 """Logging in, the states of the process, routes, replays, and the use by keyboard and on a telephone."""
 import os
-import re
-import subprocess
 from urllib.parse import quote
 
 from browser import PROGRAM, expect
 from desk import READER, TOKEN, DeskCase
+from rig import Process
 
 
 class Pages(DeskCase):
@@ -55,14 +54,9 @@ class Pages(DeskCase):
         self.start()
         self.bury(1)
         self.service.terminate()
-        log = self.folder / "console.log"
-        console = self.enterContext(subprocess.Popen([PROGRAM, "console", "--url", self.folder / "desk.db", "--port", "0"],
-                                                     stderr=self.enterContext(log.open("w")),
-                                                     env=os.environ | {"XDG_RUNTIME_DIR": str(self.folder)}))
-        self.addCleanup(console.kill)
-        link = re.compile(r"console: (\S+)\n")
-        self.service.until(lambda: link.search(log.read_text()), "it prints its link")
-        self.page.goto(link.search(log.read_text()).group(1))
+        console = self.enterContext(Process([PROGRAM, "console", "--url", self.folder / "desk.db", "--port", "0"],
+                                            self.folder / "console.log", env=os.environ | {"XDG_RUNTIME_DIR": str(self.folder)}))
+        self.page.goto(console.until_match(r"console: (\S+)\n")[1])
         expect(self.page.get_by_text("No engine runs here")).to_be_visible()
         self.visit("Routes")
         expect(self.page.get_by_text("drom run --console")).to_be_visible()

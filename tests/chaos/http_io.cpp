@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cctype>
 #include <cstdlib>
 #include <mutex>
@@ -21,6 +20,15 @@ sockaddr_in loopback(uint16_t port) {
   out.sin_family = AF_INET;
   out.sin_port = htons(port);
   out.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  return out;
+}
+
+// Invalid when the port is taken.
+Socket bound(int port) {
+  Socket out(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const sockaddr_in address = loopback(static_cast<uint16_t>(port));
+  if (::bind(out.file(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+    out.close();
   return out;
 }
 
@@ -43,25 +51,10 @@ Socket Socket::connect(uint16_t port, milliseconds timeout) {
   return out;
 }
 
-// Ports below those that the system gives to outgoing connections: while a listener is away
-// (killed, or down on purpose) nobody else may get its port, nor connect to itself. From 20000 on,
-// the Python tests and with_servers.sh reserve ports that they bind only later.
-Socket Socket::bound(uint16_t& port) {
-  constexpr uint16_t kFirst = 12'000, kCount = 8'000;
-  static std::atomic<uint32_t> next{static_cast<uint32_t>(::getpid()) * 101};
-  for (int tries = 0; tries < 1000; ++tries) {
-    port = static_cast<uint16_t>(kFirst + next++ % kCount);
-    Socket out(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    const sockaddr_in address = loopback(port);
-    if (::bind(out.file_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
-      return out;
-  }
-  std::abort();
-}
-
 Socket Socket::listen(uint16_t& port) {
+  port = free_port();
   Socket out = bound(port);
-  if (::listen(out.file_, 512) != 0) std::abort();
+  if (!out.valid() || ::listen(out.file_, 512) != 0) std::abort();
   return out;
 }
 
@@ -148,16 +141,24 @@ int http_post(uint16_t port, const std::string& path, const std::string& body,
   return std::atoi(answer->first.c_str() + 9);
 }
 
-// A socket that does not listen holds the port; servers, which bind with SO_REUSEADDR, do not mind.
+// The ranges and their locks are those of tests/system/ports.py.
 uint16_t free_port() {
+  constexpr int kFirst = 10'000, kRangeSize = 20, kRanges = 500;
   static std::mutex mutex;
-  static std::vector<Socket> held;
-  uint16_t port = 0;
-  Socket holder = Socket::bound(port);
-  const int on = 1;
-  ::setsockopt(holder.file(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  static std::vector<Socket> owners;
+  static std::vector<uint16_t> unused;
   const std::lock_guard lock(mutex);
-  held.push_back(std::move(holder));
+  for (int tried = 0; unused.empty(); ++tried) {
+    if (tried == kRanges) std::abort();
+    const int first = kFirst + (::getpid() + tried) % kRanges * kRangeSize;
+    Socket owner = bound(first);
+    if (!owner.valid()) continue;
+    owners.push_back(std::move(owner));
+    for (int port = first + 1; port < first + kRangeSize; ++port)
+      if (bound(port).valid()) unused.push_back(static_cast<uint16_t>(port));
+  }
+  const uint16_t port = unused.back();
+  unused.pop_back();
   return port;
 }
 

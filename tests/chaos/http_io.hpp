@@ -22,8 +22,7 @@ class Socket {
   ~Socket() { close(); }
   // Invalid when nobody listens.
   static Socket connect(uint16_t port, milliseconds timeout);
-  // On a free port of 127.0.0.1, that nobody else gets while it is open.
-  static Socket bound(uint16_t& port);
+  // On a free_port() of 127.0.0.1.
   static Socket listen(uint16_t& port);
 
   bool valid() const { return file_ >= 0; }
@@ -50,7 +49,7 @@ class Socket {
 int http_post(uint16_t port, const std::string& path, const std::string& body,
               milliseconds timeout);
 
-// For a server that comes and goes: no other campaign gets it before this process ends.
+// For a server that comes and goes: no other test gets it before this process ends.
 uint16_t free_port();
 
 }  // namespace drom::chaos

@@ -3,6 +3,8 @@
 #include <unistd.h>
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
+#include <cmath>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -20,6 +22,7 @@
 #endif
 #include "generated/sqlserver.hpp"
 #include "rt/failpoint_plan.hpp"
+#include "support/slowdown.hpp"
 #ifdef DROM_SQLSERVER
 #include "support/bare_odbc.hpp"
 #endif
@@ -112,9 +115,10 @@ int run(const Options& options) {
   common.program = fs::read_symlink("/proc/self/exe");
   common.round = options.round;
   common.place.threads = options.threads;
-  common.place.pace = options.pace > 0               ? options.pace
-                      : options.store == "sqlserver" ? kSqlserverPace
-                                                     : 1;
+  const int store_pace = options.store == "sqlserver" ? kSqlserverPace : 1;
+  common.place.pace = options.pace > 0
+                          ? options.pace
+                          : std::max(store_pace, static_cast<int>(std::ceil(slowdown())));
   common.verbose = options.verbose;
   const std::unique_ptr<Broker> broker = open_broker(options.sink);
   common.broker = broker.get();
@@ -239,8 +243,9 @@ int main(int argc, char** argv) {
   app.add_option("--round", options.round, "Kills between two drains")->capture_default_str();
   app.add_option("--threads", options.threads, "Of each engine")->capture_default_str();
   app.add_option("--pace", options.pace,
-                 "Multiplies leases, timeouts and the time between kills; without it " +
-                     std::to_string(drom::chaos::kSqlserverPace) + " on SQL Server, else 1")
+                 "Multiplies leases, timeouts and the time between kills; without it "
+                 "DROM_TEST_SLOWDOWN or 1, and on SQL Server at least " +
+                     std::to_string(drom::chaos::kSqlserverPace))
       ->check(CLI::Range(1, 100));
   app.add_option("--report", options.report, "Also writes the report to this file (Markdown)");
   app.add_option("--postgres", options.conninfo,

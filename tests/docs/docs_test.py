@@ -7,12 +7,10 @@ import json
 import os
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
 import textwrap
-import time
 import unittest
 import urllib.error
 import urllib.request
@@ -20,6 +18,10 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from pages import PAGES, ROOT, STEPS, blocks, broken_links, files, name_of, write
+
+sys.path.append(str(ROOT / "tests/system"))
+from ports import free_port  # noqa: E402
+from rig import Process, until, until_equal  # noqa: E402
 
 PROGRAM = ""
 TESTS = Path(__file__).resolve().parent
@@ -44,22 +46,13 @@ def drom(*arguments, **options):
     return subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, errors="replace", timeout=60, **options)
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return probe.getsockname()[1]
-
-
 @contextmanager
 def serving(*command, cwd=None, port=0):
     """Runs a program with routes of platform-http; its address."""
-    running = subprocess.Popen([*command, "-D", "drom.http.host=127.0.0.1", "-D", f"drom.http.port={port}"], cwd=cwd,
-                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-    try:
-        told = (re.search(r"listening on (http://\S+)", line) for line in running.stderr)
-        yield next(found[1] for found in told if found)
-    finally:
-        running.terminate()
-        running.communicate(timeout=60)
+    options = ["-D", "drom.http.host=127.0.0.1", "-D", f"drom.http.port={port}"]
+    with tempfile.NamedTemporaryFile() as log, Process([*command, *options], log.name, cwd=cwd) as running:
+        yield running.until_match(r"listening on (http://\S+)\s")[1]
+        running.stop()
 
 
 def converse(test, page, url):
@@ -68,11 +61,8 @@ def converse(test, page, url):
     test.assertTrue(asked)
     for command, shown in asked:
         command = command.replace("localhost:8080", url)
-        deadline = time.monotonic() + 30
-        while (answered := subprocess.check_output(["bash", "-c", command], text=True)) != shown:
-            if EXCHANGE_ID.sub("", answered) == EXCHANGE_ID.sub("", shown):
-                break
-            test.assertTrue(" -d " not in command and time.monotonic() < deadline, f"{command}\n{answered}")
+        until_equal(lambda command=command: EXCHANGE_ID.sub("", subprocess.check_output(["bash", "-c", command], text=True)),
+                    EXCHANGE_ID.sub("", shown), seconds=0 if " -d " in command else 60)
 
 
 def route_files(page):
@@ -176,8 +166,8 @@ class Docs(unittest.TestCase):
             for line in running.stdout:
                 said.append(line)
                 if listens := re.search(r"management listening on (\S+)", line):
-                    while running.poll() is None and answer(listens[1] + "/health/startup", {})[0] != 200:
-                        time.sleep(0.01)
+                    until(lambda page=listens[1] + "/health/startup", running=running:
+                          running.poll() is not None or answer(page, {})[0] == 200, "the start", 0.01)
                     running.terminate()
                     break
         output, _ = running.communicate(timeout=60)
@@ -313,19 +303,13 @@ class Docs(unittest.TestCase):
             return {state: status[state] for state in ("due", "waiting", "sent", "dead", "parked") if status[state]}
 
         def run_until(expected, routes, user):
-            with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
-                Path(file.name).write_text(routes)
-                running = subprocess.Popen([PROGRAM, "run", file.name, "-D", "database=jdbc:" + url_of(user)],
-                                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-                try:
-                    deadline = time.monotonic() + 60
-                    while counts() != expected and running.poll() is None and time.monotonic() < deadline:
-                        time.sleep(0.05)
-                finally:
-                    running.terminate()
-                    log, _ = running.communicate(timeout=60)
-            self.assertEqual((counts(), running.returncode), (expected, 0), log)
-            self.assertNotIn("denied", log)
+            folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+            (folder / "routes.yaml").write_text(routes)
+            with Process([PROGRAM, "run", folder / "routes.yaml", "-D", "database=jdbc:" + url_of(user)], folder / "log") as running:
+                running.while_running(lambda: counts() == expected, f"the counts {expected}", 0.05)
+                code = running.stop()
+            self.assertEqual((counts(), code), (expected, 0), running.log())
+            self.assertNotIn("denied", running.log())
 
         page = ROOT / "docs/guide/deploying.md"
         relay = files(page)["relay.yaml"]

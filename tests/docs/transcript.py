@@ -7,10 +7,10 @@ import select
 import shlex
 import signal
 import subprocess
-import time
 from contextlib import suppress
 
 from pages import FENCE, NAMED
+from rig import poll
 
 END = "end of the command: "
 READS = re.compile(r"cat |psql \w+ -c 'SELECT |drom (?:status|trace|outbox list)")
@@ -63,16 +63,15 @@ class Reader:
 
     def check(self, command, shown):
         wanted = 2 if command == "drom status" and "needs attention" in shown and "nothing needs" not in shown else 0
-        deadline = time.monotonic() + self.patience_s
-        pause_s = 0.05
-        while True:
+        code, output = None, ""
+
+        def is_as_shown():
+            nonlocal code, output
             code, output = self.type(command)
-            if (code, steady(output)) == (wanted, steady(shown)):
-                return
-            if not READS.match(command) or time.monotonic() > deadline:
-                self.fail(f"$ {command}\nThe page shows:\n{shown}\nIt exits with {code} and prints:\n{output}")
-            time.sleep(pause_s)
-            pause_s = min(2 * pause_s, 0.5)
+            return (code, steady(output)) == (wanted, steady(shown))
+
+        if not poll(is_as_shown, self.patience_s if READS.match(command) else 0, 0.2):
+            self.fail(f"$ {command}\nThe page shows:\n{shown}\nIt exits with {code} and prints:\n{output}")
 
     def follow(self, page, ports):
         """`ports` maps those of the page to free ones. Returns the number of commands."""

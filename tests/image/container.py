@@ -12,11 +12,12 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 import unittest
 import urllib.error
 import urllib.request
 from pathlib import Path
+
+from rig import until
 
 ROOT = Path(__file__).resolve().parents[2]
 [ARCHIVE] = (ROOT / "build/package").glob("dromedary-*-image-*.tar")
@@ -58,14 +59,6 @@ def volume(path):
     copy = folder() / "volume"
     output("cp", "-a", f"{unpacked()}{path}", copy)
     return copy
-
-
-def eventually(probe, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not (result := probe()):
-        assert time.monotonic() < deadline, "never became true"
-        time.sleep(0.1)
-    return result
 
 
 def ask(port, path, body=None, host="127.0.0.1"):
@@ -152,10 +145,7 @@ class ContainerTest(unittest.TestCase):
         return container
 
     def until(self, container, probe):
-        try:
-            eventually(lambda: container.process.poll() is not None or probe())
-        except AssertionError:
-            self.fail(f"never became true:\n{container.log}")
+        until(lambda: container.process.poll() is not None or probe(), lambda: f"the awaited state\n{container.log}", 0.1)
         self.assertIsNone(container.process.poll(), container.log)
 
     def serve(self, *arguments, management=9876, **options):

@@ -1,16 +1,15 @@
 """The image, used as docs/guide/containers.md says."""
 import hashlib
-import http.server
 import os
 import re
 import signal
 import ssl
-import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from container import (ARCHIVE, QUICKSTART, ROOT, ContainerTest, answering, ask, children, configuration, folder, output, routes, unpacked)
+from http_mock import HttpMock
 
 ORDER = '{"customer":"ada","item":"tea"}'
 SQLITE = "- beans: [{ name: db, type: drom.sqlite, properties: { file: data.db } }]"
@@ -175,14 +174,7 @@ class Content(ContainerTest):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(keys / "ca.pem", keys / "key")
 
-        class Hello(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: 5\r\n\r\nhello")
-
-        with http.server.HTTPServer(("127.0.0.1", 8443), Hello) as server:
-            server.socket = context.wrap_socket(server.socket, server_side=True)
-            threading.Thread(target=server.serve_forever, daemon=True).start()
-            self.addCleanup(server.shutdown)
+        with HttpMock(lambda _: (200, "hello"), 8443, context):
             call = ("removeHeaders: { pattern: '*' }", "to: https://database:8443/")
             self.assertGreaterEqual(self.answer(*call)[0], 400)
             self.assertEqual(self.answer(*call, files={bundle: keys / "ca.pem"}), (200, "hello"))

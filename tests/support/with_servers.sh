@@ -47,25 +47,10 @@ keep_running() {
   kill "$guard" 2>/dev/null
 }
 
-# free_port: a TCP port of 127.0.0.1 that nobody listens on at this moment, below those that the
-# system gives to outgoing connections: a server that is restarted finds it free again. A folder
-# reserves it against all servers of all with_servers.sh, which bind their ports seconds later.
-# The Python tests do not see these folders, so they take their ports below 26000.
+# free_port: the next port of the range that this server owns (tests/system/ports.py), in ascending order.
 free_port() {
-  /usr/bin/python3 -IS -c 'import errno, glob, os, random, socket, sys
-while True:
-    port = random.randrange(26000, 32000)
-    with socket.socket() as s:
-        try:
-            s.bind(("127.0.0.1", port))
-            os.mkdir(f"{sys.argv[1]}/port.{port}")
-        except OSError as error:
-            if error.errno in (errno.EADDRINUSE, errno.EEXIST):
-                continue
-            raise
-    if len(glob.glob(f"drom-servers.*/port.{port}", root_dir=os.path.dirname(sys.argv[1]))) == 1:
-        break
-print(port)' "$folder"
+  local port
+  read -r -t 60 -u "$own_ports" port && echo "$port"
 }
 
 # wait_until SECONDS COMMAND...: true as soon as the command is.
@@ -86,6 +71,7 @@ if [[ ${1:-} == --keep ]]; then
   . "$src"/*/*/test/"$3.sh"
   trap 'trap "" INT TERM HUP; server_stop "$kept"; exit' INT TERM HUP
   mkdir "$kept"
+  exec {own_ports}< <(exec /usr/bin/python3 -IS "$src/../tests/system/ports.py")
   before=$(export -p)
   server_start "$kept" || touch "$kept.failed"
   export -p | grep -E '^declare -x (DROM_TEST_\w+|PATH)=' | grep -vxFf <(echo "$before") >"$kept.new"

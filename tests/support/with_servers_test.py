@@ -20,9 +20,10 @@ class WithServersTest(unittest.TestCase):
     def run_with(self, servers, ci="", command=SHOW):
         """(exit code, what the command saw) inside of another with_servers.sh."""
         with tempfile.TemporaryDirectory() as folder:
-            for part in ("tests/support", "src/connectors/x/test"):
+            for part in ("tests/support", "tests/system", "src/connectors/x/test"):
                 (Path(folder) / part).mkdir(parents=True)
             script = shutil.copy(Path(__file__).parent / "with_servers.sh", f"{folder}/tests/support")
+            shutil.copy(Path(__file__).parents[1] / "system/ports.py", f"{folder}/tests/system")
             (Path(folder) / "src/connectors/x/test/good.sh").write_text(GOOD, encoding="utf-8")
             (Path(folder) / "src/connectors/x/test/bad.sh").write_text(BAD, encoding="utf-8")
             for name, other in ("left", "right"), ("right", "left"):

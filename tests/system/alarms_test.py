@@ -1,21 +1,19 @@
 """The outbox's alert rules, read from their file, at the faults of a night: each must ring, and none before.
 Argument: the program `drom`."""
 import http.client
-import http.server
 import operator
 import os
 import re
 import resource
 import signal
 import sqlite3
-import subprocess
 import sys
-import tempfile
-import threading
 import time
 import unittest
 
-from service import PATIENCE_S, free_port
+from http_mock import HttpMock
+from rig import Process, slowed, until
+from service import data_folder, free_port
 
 PROGRAM = ""
 RULES = os.path.join(os.path.dirname(__file__), "..", "..", "packaging", "monitoring", "alerts.yml")
@@ -28,10 +26,10 @@ ROUTES = """
     id: relay
     from:
       uri: outbox:orders
-      parameters: { lease: 300ms, initialDelay: 50ms, maxDelay: 100ms }
+      parameters: { lease: LEASE, initialDelay: 50ms, maxDelay: 100ms }
       steps:
         - to: http://127.0.0.1:{{target}}/in
-"""
+""".replace("LEASE", slowed(300))
 OPERATORS = {">": operator.gt, "<": operator.lt, "==": operator.eq}
 
 
@@ -59,47 +57,20 @@ def rings(expression, before, now):
     return any(OPERATORS[sign](value, float(limit)) for value in values.values())
 
 
-class Receiver(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def do_POST(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.send_response(self.server.status)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def log_message(self, *_):
-        pass
-
-
 class Alarms(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="drom-system-")
-        self.addCleanup(folder.cleanup)
-        self.folder = folder.name
-        self.receiver = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
-        self.receiver.status = 200
-        threading.Thread(target=self.receiver.serve_forever, daemon=True).start()
-        self.addCleanup(self.receiver.server_close)
-        self.addCleanup(self.receiver.shutdown)
+        self.folder, self.status = self.enterContext(data_folder()), 200
+        self.receiver = self.enterContext(HttpMock(lambda _: self.status, keep_alive=True))
 
     def start(self, preparation=None):
         routes = os.path.join(self.folder, "routes.yaml")
         with open(routes, "w") as file:
             file.write(ROUTES)
         self.port = free_port()
-        self.log_path = os.path.join(self.folder, "log")
-        with open(self.log_path, "wb") as log:
-            process = subprocess.Popen(
-                [PROGRAM, "run", routes, "-D", f"data={self.folder}", "-D", f"target={self.receiver.server_port}",
-                 "--management-port", str(self.port)],
-                stdout=log, stderr=log, preexec_fn=preparation)
-
-        def end():
-            process.kill()
-            process.wait()
-        self.addCleanup(end)
-        self.until(lambda: self.metrics().get("drom_outbox_buckets_leased", {}) and not self.ringing({}), "a calm start")
+        command = [PROGRAM, "run", routes, "-D", f"data={self.folder}", "-D", f"target={self.receiver.server_port}",
+                   "--management-port", self.port]
+        self.drom = self.enterContext(Process(command, os.path.join(self.folder, "log"), preexec_fn=preparation))
+        until(lambda: self.metrics().get("drom_outbox_buckets_leased", {}) and not self.ringing({}), "a calm start", 0.05)
         self.calm = self.metrics()
 
     def metrics(self):
@@ -116,17 +87,8 @@ class Alarms(unittest.TestCase):
         now = self.metrics()
         return {name for name, expression in rules().items() if rings(expression, before, now)}
 
-    def until(self, condition, what):
-        deadline = time.monotonic() + PATIENCE_S
-        while time.monotonic() < deadline:
-            if condition():
-                return
-            time.sleep(0.05)
-        with open(self.log_path) as log:
-            raise AssertionError(f"never happened: {what}; log: {log.read()}")
-
     def expect(self, alarm):
-        self.until(lambda: alarm in self.ringing(self.calm), f"{alarm} rings")
+        until(lambda: alarm in self.ringing(self.calm), f"{alarm} rings", 0.05)
 
     def database(self):
         return sqlite3.connect(os.path.join(self.folder, "shop.db"), timeout=30)
@@ -141,19 +103,19 @@ class Alarms(unittest.TestCase):
 
     def test_a_receiver_that_is_down(self):
         self.start()
-        self.receiver.status = 503
+        self.status = 503
         self.write_event()
         self.expect("EventsAreLate")
 
     def test_a_receiver_that_has_another_password(self):
         self.start()
-        self.receiver.status = 401
+        self.status = 401
         self.write_event()
         self.expect("EventsAreLate")
 
     def test_an_event_that_is_refused(self):
         self.start()
-        self.receiver.status = 422
+        self.status = 422
         self.write_event()
         self.expect("EventsAreDead")
 
@@ -166,8 +128,7 @@ class Alarms(unittest.TestCase):
         db.execute("INSERT INTO outbox_orders (key, payload) VALUES ('k', '{}')")
         self.addCleanup(db.close)
         self.expect("DatabaseIsAway")
-        with open(self.log_path) as log:
-            self.assertIn(f"process {os.getpid()}", log.read())
+        self.assertIn(f"process {os.getpid()}", self.drom.log())
 
     def test_a_full_disk(self):
         def small_files():

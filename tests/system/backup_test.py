@@ -4,10 +4,11 @@ import re
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 from contextlib import contextmanager
 from pathlib import Path
+
+from rig import Process
 
 PROGRAM = ""
 PAGE = (Path(__file__).resolve().parents[2] / "docs/guide/backup.md").read_text()
@@ -50,23 +51,15 @@ class Backup(unittest.TestCase):
     def relay(self, url, mode="claim"):
         """Gives a function that waits for an event and returns all that were sent. The relay is killed, so SQLite's log stays behind."""
         log = self.folder / "log"
-        with log.open("w") as file:
-            process = subprocess.Popen([PROGRAM, "run", "relay.yaml", "-D", "url=jdbc:" + url, "-D", "mode=" + mode],
-                                       cwd=self.folder, stderr=file)
+        log.write_text("")
 
-        def until(text):
-            deadline = time.monotonic() + 60
-            while text not in log.read_text():
-                self.assertTrue(process.poll() is None and time.monotonic() < deadline, log.read_text())
-                time.sleep(0.02)
-            return re.findall(r"sent <(\w+)>", log.read_text())
+        def sent_until(event):
+            drom.until_match(f"<{event}>")
+            return re.findall(r"sent <(\w+)>", drom.log())
 
-        try:
-            until("running:")
-            yield lambda event: until(f"<{event}>")
-        finally:
-            process.kill()
-            process.wait()
+        with Process([PROGRAM, "run", "relay.yaml", "-D", "url=jdbc:" + url, "-D", "mode=" + mode], log, cwd=self.folder) as drom:
+            drom.until_match("running:")
+            yield sent_until
 
     def insert(self, client, event, table="outbox_orders", key="key"):
         self.shell(f"""{client} "INSERT INTO {table} ({key}, payload) VALUES ('42', '{event}')" """)

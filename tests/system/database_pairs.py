@@ -8,8 +8,8 @@ import signal
 import subprocess
 import tempfile
 
-from service import free_port
-from topology import PATIENCE_S, Link, Node, listens, require, until
+from service import free_port, listens
+from topology import PATIENCE_S, Link, Node, require, until
 
 
 class Server:

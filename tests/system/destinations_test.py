@@ -1,16 +1,19 @@
 """A receiver that is down or slow holds up only its own messages, at every source. Argument: the program `drom`."""
 import collections
-import http.server
 import sys
 import tempfile
 import threading
 import unittest
 
+from http_mock import HttpMock
 from service import free_port
 from sources import Service
 from topology import until
 
 WEBHOOK = '- toD: "webhook:http://127.0.0.1:%(port)s/${body.substring(0, 3)}?allowPrivateAddresses=true&timeout=10m"'
+# A written limit holds for all URLs of a written host, so a receiver that hangs needs a host that the message chooses.
+CHOSEN = """- setHeader: { name: url, simple: "http://127.0.0.1:%(port)s/${body.substring(0, 3)}" }
+- toD: "webhook:${header.url}?allowPrivateAddresses=true&timeout=10m" """
 CHOICE = """- choice:
     when: [ { simple: "${body} startsWith 'bad'", steps: [ { to: "http://127.0.0.1:%(other)s/bad?resilience=none" } ] } ]
     otherwise: { steps: [ { to: "http://127.0.0.1:%(port)s/fit" } ] }"""
@@ -30,33 +33,23 @@ BAD = [f"bad{key}-{number}" for number in range(3) for key in range(40)]
 FIT = [f"fit{key}-{number}" for number in range(3) for key in range(10)]
 
 
-class Receiver(http.server.ThreadingHTTPServer):
+class Receiver(HttpMock):
     """Until `healed` is set, the path /bad gets the status `trouble`, or no answer if that is None."""
-    request_queue_size = 256
 
-    def __init__(self, test, trouble, port=0):
-        super().__init__(("127.0.0.1", port), Handler)
+    def __init__(self, test, trouble, port=None):
         self.trouble, self.healed, self.got, self.refused = trouble, threading.Event(), [], 0
-        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
-        for cleanup in self.server_close, self.shutdown, self.healed.set:
-            test.addCleanup(cleanup)
+        super().__init__(port=port)
+        test.enterContext(self)
+        test.addCleanup(self.healed.set)
 
-
-class Handler(http.server.BaseHTTPRequestHandler):
-    def do_POST(self):
-        server, text = self.server, self.rfile.read(int(self.headers["Content-Length"])).decode()
-        sick = self.path == "/bad" and not server.healed.is_set()
-        server.refused += sick
-        if sick and not server.trouble:
-            server.healed.wait()
-        if not (sick and server.trouble):
-            server.got.append(text)
-        self.send_response(server.trouble if sick and server.trouble else 200)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def log_message(self, *_):
-        pass
+    def answer(self, request):
+        if request.path == "/bad" and not self.healed.is_set():
+            self.refused += 1
+            if self.trouble:
+                return self.trouble
+            self.healed.wait()
+        self.got.append(request.body.decode())
+        return 200
 
 
 class Destinations(unittest.TestCase):
@@ -92,7 +85,7 @@ class Destinations(unittest.TestCase):
         self.assertIn("/bad works again", self.log())
 
     def slow(self, name, ordered=True, options=""):
-        self.start(name, WEBHOOK, None, options)
+        self.start(name, CHOSEN, None, options)
         self.others_pass(lambda: self.receiver.refused)
         self.receiver.healed.set()
         self.all_arrive(lambda: self.receiver.got, ordered)
@@ -103,6 +96,13 @@ class Local(Destinations):
         self.down("outbox")
         self.assertLess(self.receiver.refused, len(BAD))
         self.slow("outbox", options="&maxInFlight=4")
+
+    def test_without_a_written_limit_each_url_of_a_written_host_has_its_own(self):
+        self.start("outbox", WEBHOOK, None)
+        self.service.send(f"bad{key}-0" for key in range(200))
+        until(lambda: self.log().count("RUN") >= 64, "all sends of the source hang")
+        self.service.send(FIT)
+        until(lambda: len(self.receiver.got) == len(FIT), "the messages of the healthy receiver")
 
     def test_queue(self):
         self.down("seda")

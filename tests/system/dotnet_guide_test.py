@@ -1,6 +1,5 @@
 """Each route of docs/guide/coming-from-dotnet.md, as pasted, on real servers. Argument: the program `drom`."""
 import base64
-import http.server
 import json
 import os
 import subprocess
@@ -12,6 +11,7 @@ import urllib.request
 from pathlib import Path
 
 import sqlserver
+from http_mock import HttpMock
 from kafka_topics import make_topic
 from service import Service, data_folder
 
@@ -35,31 +35,23 @@ READER = """
 """
 
 
-class Backend(http.server.BaseHTTPRequestHandler):
+class Backend(HttpMock):
     """Answers queries only when all six are there, and refuses to ship gold."""
 
-    def do_GET(self):
-        if self.path in self.server.documents:
-            self.answer(200, json.dumps(self.server.documents[self.path]).encode())
-            return
-        self.server.together.wait(timeout=30)
-        self.answer(200, json.dumps({"asked": self.path, "login": self.headers["Authorization"]}).encode())
+    def __init__(self):
+        self.calls, self.bodies, self.documents, self.together = [], [], {}, threading.Barrier(6)
+        super().__init__()
 
-    def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        self.server.calls.append(self.path)
-        self.server.bodies.append(body)
-        self.answer(422 if self.path == "/ship" and b"gold" in body else 200, body)
-
-    def answer(self, status, body):
-        self.send_response(status)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
+    def answer(self, request):
+        path, headers = request.path, {"Content-Type": "application/json"}
+        if request.command == "POST":
+            self.calls.append(path)
+            self.bodies.append(request.body)
+            return 422 if path == "/ship" and b"gold" in request.body else 200, request.body, headers
+        if path in self.documents:
+            return 200, json.dumps(self.documents[path]), headers
+        self.together.wait(timeout=30)
+        return 200, {"asked": path, "login": request.headers["Authorization"]}, headers
 
 
 def encoded(data):
@@ -105,12 +97,8 @@ class Guide(unittest.TestCase):
         return found()
 
     def backend(self):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Backend)
-        server.calls, server.bodies, server.documents, server.together = [], [], {}, threading.Barrier(6)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        self.settings["services"] = f"http://127.0.0.1:{server.server_port}"
+        server = self.enterContext(Backend())
+        self.settings["services"] = server.url
         return server
 
     def sql(self, text, where=None):

@@ -5,10 +5,10 @@ import os
 import pathlib
 import sqlite3
 import subprocess
-import time
 import uuid
 
 import sqlserver
+from rig import Process, until
 from service import PATIENCE_S, data_folder, free_port
 
 SERVERS = {"sqlite": None, "postgres": "DROM_TEST_POSTGRES", "mysql": "DROM_TEST_MARIADB", "sqlserver": "DROM_TEST_SQLSERVER"}
@@ -23,7 +23,10 @@ def available(kind):
 
 
 class Cluster(contextlib.ExitStack):
-    def __init__(self, program, kind, routes):
+    """On MariaDB the commands search all databases that their login can read, also those that another test is dropping.
+    So the login of `url` reads only this one, unless `whole_server` is set."""
+
+    def __init__(self, program, kind, routes, whole_server=False):
         super().__init__()
         self.program, self.kind = program, kind
         self.folder = pathlib.Path(self.enter_context(data_folder()))
@@ -38,15 +41,20 @@ class Cluster(contextlib.ExitStack):
                 self.url = f"{server} dbname={name} sslmode=disable"
                 admin, self.client = (["psql", "-XAtq", "-F\t", "-d", url, "-c"] for url in (server, self.url))
             else:
-                self.url = f"{server}{name}?sslmode=disable"  # TLS would dominate the cost of a start
                 base = ["mariadb", "--no-defaults", "--skip-ssl", "-NB", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"]]
                 admin, self.client = [*base, "-e"], [*base, name, "-e"]
+                if not whole_server:
+                    user = name[-24:]
+                    subprocess.run([*admin, f"CREATE USER `{user}`; GRANT ALL ON {name}.* TO `{user}`"], check=True)
+                    self.callback(subprocess.run, [*admin, f"DROP USER `{user}`"])
+                    server = server.replace("root@", f"{user}@")
+                self.url = f"{server}{name}?sslmode=disable"  # TLS would dominate the cost of a start
             subprocess.run([*admin, f"CREATE DATABASE {name}"], check=True)
             self.callback(subprocess.run, [*admin, f"DROP DATABASE {name}" + " WITH (FORCE)" * (kind == "postgres")])
         option = "file" if kind == "sqlite" else "url"
         bean = f'- beans: [{{name: db, type: drom.{kind}, properties: {{{option}: "{self.url}"}}}}]'
         (self.folder / "routes.yaml").write_text(bean + routes)
-        self.output = self.enter_context((self.folder / "log").open("ab"))
+        (self.folder / "log").touch()
 
     def sql(self, statement):
         """Rows of texts."""
@@ -72,33 +80,18 @@ class Cluster(contextlib.ExitStack):
         return (self.folder / "log").read_text(errors="replace")
 
     def until(self, condition, what, pause=0.1):
-        deadline = time.monotonic() + 2 * PATIENCE_S
-        while not condition():
-            assert time.monotonic() < deadline, f"never happened: {what}; log: {self.log()[-3000:]}"
-            time.sleep(pause)
+        until(condition, what, pause, 2 * PATIENCE_S)
 
 
-class Node:
+class Node(Process):
     """Keeps its port over restarts."""
 
     def __init__(self, cluster, options=(), **properties):
-        self.cluster, self.options, self.port = cluster, options, free_port()
-        self.properties = {"drom.http.host": "127.0.0.1", "drom.http.port": self.port, **properties}
-        self.start()
-        cluster.callback(self.kill)
-
-    def start(self):
-        command = [self.cluster.program, "run", self.cluster.folder / "routes.yaml", *self.options]
-        command += [f"-D{name}={value}" for name, value in self.properties.items()]
-        self.process = subprocess.Popen(command, stdout=self.cluster.output, stderr=subprocess.STDOUT)
-
-    def kill(self):
-        self.process.kill()
-        return self.process.wait()
-
-    def stop(self):
-        self.process.terminate()
-        return self.process.wait(PATIENCE_S)
+        self.cluster, self.port = cluster, free_port()
+        properties = {"drom.http.host": "127.0.0.1", "drom.http.port": self.port, **properties}
+        defines = [f"-D{name}={value}" for name, value in properties.items()]
+        super().__init__([cluster.program, "run", cluster.folder / "routes.yaml", *options, *defines], cluster.folder / "log")
+        cluster.enter_context(self)
 
     def request(self, path, body=None, headers=None, port=None):
         """Status and text; status 0 without an answer."""

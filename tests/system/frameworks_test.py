@@ -12,8 +12,8 @@ import urllib.request
 from pathlib import Path
 
 from durable_nodes import Cluster
-from service import free_port
-from topology import Node, listens, require, until
+from service import free_port, listens
+from topology import Node, require, until
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples/frameworks"
 ROWS = {row[0]: row[1:] for line in (EXAMPLES / "README.md").read_text().splitlines() if len(row := re.findall("`(.*?)`", line)) == 5}

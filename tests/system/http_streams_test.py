@@ -1,7 +1,6 @@
 """Bodies that pass through a route without ever being in memory as a whole. Argument: the program `drom`."""
 import hashlib
 import http.client
-import http.server
 import os
 import socket
 import sys
@@ -9,6 +8,7 @@ import tempfile
 import threading
 import unittest
 
+from http_mock import HttpMock
 from service import Service
 
 PROGRAM = ""
@@ -78,41 +78,26 @@ def digest_of(pieces):
     return digest.hexdigest()
 
 
-class Target(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def do_POST(self):
-        digest = hashlib.sha256()
-        while size := int(self.rfile.readline(), 16):
-            while size:
-                piece = self.rfile.read(min(size, 1 << 16))
-                size -= len(piece)
-                digest.update(piece)
-            self.rfile.readline()
-        self.rfile.readline()
-        answer = f"{digest.hexdigest()} {self.headers['X-Way']}".encode()
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(answer)))
-        self.end_headers()
-        self.wfile.write(answer)
-
-    def do_GET(self):
-        self.send_response(200)
-        self.send_header("Content-Length", str(TOTAL))
-        self.send_header("X-Kind", "big")
-        self.end_headers()
-        for block in blocks():
-            self.wfile.write(block)
-
-    def log_message(self, *args):
-        pass
+def target(request):
+    """Answers a chunked POST with its digest, and a GET with all blocks."""
+    if request.command == "GET":
+        request.reply(200, **{"Content-Length": TOTAL, "X-Kind": "big"})
+        return request.wfile.writelines(blocks())
+    digest = hashlib.sha256()
+    while size := int(request.rfile.readline(), 16):
+        while size:
+            piece = request.rfile.read(min(size, 1 << 16))
+            size -= len(piece)
+            digest.update(piece)
+        request.rfile.readline()
+    request.rfile.readline()
+    return 200, f"{digest.hexdigest()} {request.headers['X-Way']}"
 
 
 class HttpStreams(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.target = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Target)
-        threading.Thread(target=cls.target.serve_forever, daemon=True).start()
+        cls.target = cls.enterClassContext(HttpMock(target, keep_alive=True))
         cls.folder = tempfile.TemporaryDirectory(prefix="drom-streams-")
         routes = os.path.join(cls.folder.name, "routes.yaml")
         with open(routes, "w") as file:
@@ -128,8 +113,6 @@ class HttpStreams(unittest.TestCase):
     @classmethod
     def tearDownClass(cls):
         cls.service.terminate()
-        cls.target.shutdown()
-        cls.target.server_close()
         cls.folder.cleanup()
 
     def tearDown(self):

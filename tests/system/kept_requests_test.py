@@ -1,12 +1,11 @@
 """HTTP requests that a transaction keeps: the receiver is away while the transaction commits, the process is killed, and the
 request arrives all the same. Argument: the program `drom`."""
-import http.server
 import os
 import sqlite3
 import sys
-import threading
 import unittest
 
+from http_mock import HttpMock
 from service import Service, data_folder, free_port
 
 PROGRAM = ""
@@ -31,22 +30,6 @@ ROUTES = """
 """
 
 
-class Receiver(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    bodies = []
-    credentials = []
-
-    def do_POST(self):
-        self.credentials.append((self.headers["X-API-Key"], self.headers["Authorization"]))
-        self.bodies.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
-        self.send_response(200)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def log_message(self, *_):
-        pass
-
-
 class KeptRequests(unittest.TestCase):
     def test_a_request_outlives_the_process_and_the_absence_of_its_receiver(self):
         folder = data_folder()
@@ -66,16 +49,18 @@ class KeptRequests(unittest.TestCase):
         self.assertEqual(db.execute("SELECT type, payload, status FROM outbox_sends").fetchall(),
                          [(f"http://127.0.0.1:{target}/in", "tea", "due")])
 
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", target), Receiver)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
+        got = []
+
+        def receive(request):
+            got.append((request.body, request.headers["X-API-Key"], request.headers["Authorization"]))
+            return 200
+
+        self.enterContext(HttpMock(receive, target, keep_alive=True))
         service = Service(command, folder.name)
         self.addCleanup(service.kill)
-        service.until(lambda: Receiver.bodies, "the request arrives")
+        service.until(lambda: got, "the request arrives")
         self.assertEqual(service.terminate(), 0)
-        self.assertEqual(set(Receiver.bodies), {"tea"})
-        self.assertEqual(set(Receiver.credentials), {("ours", None)})
+        self.assertEqual(set(got), {(b"tea", "ours", None)})
         self.assertEqual(db.execute("SELECT status FROM outbox_sends").fetchall(), [("sent",)])
 
 

@@ -1,5 +1,6 @@
 """The dashboard and the alert rules of packaging/monitoring, against the metrics of a running process and by promtool.
 Argument: the program `drom`."""
+import contextlib
 import json
 import os
 import re
@@ -7,11 +8,11 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 import urllib.request
 from pathlib import Path
 
+from rig import Process
 from service import PATIENCE_S, free_port
 
 PROGRAM = ""
@@ -96,25 +97,18 @@ def scrape():
     with tempfile.TemporaryDirectory(prefix="drom-system-") as folder:
         Path(folder, "routes.yaml").write_text(ROUTES)
         port, management = free_port(), free_port()
-        with open(Path(folder, "log"), "w") as log:
-            process = subprocess.Popen(
-                [PROGRAM, "run", "routes.yaml", "-D", "drom.http.host=127.0.0.1", "-D", f"drom.http.port={port}",
-                 "-D", "drom.history.enabled=true", "--management-port", str(management)],
-                cwd=folder, stderr=log, env={**os.environ, "XDG_RUNTIME_DIR": folder})
-        try:
-            page, deadline = "", time.monotonic() + PATIENCE_S
-            while not all(part in page for part in ("drom_saga_sagas{", "drom_duplicates_skipped_total{", "drom_ready 1")):
-                assert process.poll() is None and time.monotonic() < deadline, Path(folder, "log").read_text() + page
-                time.sleep(0.1)
-                try:
-                    urllib.request.urlopen(f"http://127.0.0.1:{port}/orders", timeout=30).close()
-                    with urllib.request.urlopen(f"http://127.0.0.1:{management}/metrics", timeout=30) as answer:
-                        page = answer.read().decode()
-                except OSError:
-                    continue
-        finally:
-            process.kill()
-            process.wait()
+        command = [PROGRAM, "run", "routes.yaml", "-D", "drom.http.host=127.0.0.1", "-D", f"drom.http.port={port}",
+                   "-D", "drom.history.enabled=true", "--management-port", management]
+
+        def whole_page():
+            with contextlib.suppress(OSError):
+                urllib.request.urlopen(f"http://127.0.0.1:{port}/orders", timeout=30).close()
+                with urllib.request.urlopen(f"http://127.0.0.1:{management}/metrics", timeout=30) as answer:
+                    text = answer.read().decode()
+                return all(part in text for part in ("drom_saga_sagas{", "drom_duplicates_skipped_total{", "drom_ready 1")) and text
+
+        with Process(command, Path(folder, "log"), cwd=folder, env={**os.environ, "XDG_RUNTIME_DIR": folder}) as drom:
+            page = drom.while_running(whole_page, "metrics of sagas, duplicates and readiness", 0.1)
     return page, [(name, dict(re.findall(r'(\w+)="([^"]*)"', labels)), value)
                   for name, labels, value in re.findall(r"(?m)^(\w+)(\{.*\})? (\S+)$", page)]
 

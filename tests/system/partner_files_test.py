@@ -1,44 +1,30 @@
 """The project of `drom init partner-files` on OpenSSH, Exim and a paged API. Argument: the program `drom`."""
 import email
 import email.policy
-import json
 import os
 import sqlite3
 import subprocess
 import sys
-import threading
 import unittest
 from contextlib import closing
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
+from http_mock import HttpMock
 from service import Service, data_folder
 
 PAGES = {"": {"data": [{"sku": "tea", "cents": 250}], "next": "2"}, "2": {"data": [{"sku": "rum", "cents": 1000}], "next": None}}
 
 
-class Products(BaseHTTPRequestHandler):
-    def do_GET(self):
-        page = json.dumps(PAGES[parse_qs(urlsplit(self.path).query).get("cursor", [""])[0]]).encode()
-        self.send_response(self.server.status)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(page)))
-        self.end_headers()
-        self.wfile.write(page)
-
-    def log_message(self, *_):
-        pass
-
-
 class PartnerFiles(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(data_folder()))
-        self.api = self.enterContext(HTTPServer(("127.0.0.1", 0), Products))
-        threading.Thread(target=self.api.serve_forever, daemon=True).start()
-        self.addCleanup(self.api.shutdown)
+        self.api = self.enterContext(HttpMock(self.products))
         self.keys = Path(os.environ["DROM_TEST_SFTP_KEYS"])
         self.remote = self.keys / "home"
+
+    def products(self, request):
+        return self.status, PAGES[parse_qs(urlsplit(request.path).query).get("cursor", [""])[0]], {"Content-Type": "application/json"}
 
     def start(self):
         subprocess.run([PROGRAM, "init", "partner-files", self.folder], check=True, capture_output=True)
@@ -62,10 +48,10 @@ class PartnerFiles(unittest.TestCase):
         for name, text in {"good.csv": f"id,sku,count,note\no-1,tea,2,{note}\no-2,rum,100,{note}\n",
                            "unknown.csv": "id,sku,count\no-3,tea,1\no-4,gin,1\n", "März.csv": "id,sku,count\no-5,tea,many\n"}.items():
             (self.remote / name).write_text(text)
-        self.api.status = 401
+        self.status = 401
         drom = self.start()
         drom.until(lambda: drom.log().count("401") >= 4, "a second attempt during an outage")
-        self.api.status = 200
+        self.status = 200
         drom.until(lambda: len(list(self.remote.glob("failed/reported/*"))) == 2 and (self.remote / "done/good.csv").exists(), "the moves")
         drom.until(lambda: len(self.mails()) >= 2, "the alerts")
         self.assertEqual(drom.terminate(), 0)

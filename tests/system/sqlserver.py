@@ -7,13 +7,13 @@ import functools
 import os
 import re
 import threading
-import time
 import unittest
 import urllib.parse
 import uuid
 from collections.abc import Iterator
 from typing import Any
 
+from rig import until_equal
 from service import PATIENCE_S
 
 URL = os.environ.get("DROM_TEST_SQLSERVER", "")
@@ -78,15 +78,7 @@ def is_babelfish() -> bool:
 
 def administer(text: str) -> None:
     """Tries again while a session is still ending, or another test holds the catalog."""
-    deadline = time.monotonic() + PATIENCE_S
-    while True:
-        try:
-            master().values(text)
-            return
-        except pyodbc.Error:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.2)
+    until_equal(lambda: master().values(text) is not None, tolerated=pyodbc.Error, pause=0.2)
 
 
 class Scratch(contextlib.ExitStack):

@@ -1,39 +1,26 @@
 """What the campaigns on clusters share: nodes and links that fail, engines, and the checker (docs/guide/evidence.md).
 
 Everything listens on loopback and ends with the test. Times of recovery are printed, never asserted."""
-import atexit
 import collections
 import contextlib
+import functools
 import os
 import select
 import signal
 import socket
 import sqlite3
-import subprocess
 import sys
 import threading
 import time
 import urllib.error
 import urllib.request
 
+import rig
 from service import free_port
 
 PATIENCE_S = 180
-
-
-def until(condition, what):
-    """Returns the first true result of `condition`."""
-    deadline = time.monotonic() + PATIENCE_S
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"never happened: {what}"
-        time.sleep(0.1)
-    return result
-
-
-def listens(port, host="127.0.0.1"):
-    with socket.socket() as probe:
-        probe.settimeout(1)
-        return probe.connect_ex((host, port)) == 0
+# A cluster takes long to recover, and most conditions start a client.
+until = functools.partial(rig.until, pause=0.1, seconds=PATIENCE_S)
 
 
 def require(found, what):
@@ -43,22 +30,13 @@ def require(found, what):
         sys.exit(1 if os.environ.get("DROM_CI") else 77)
 
 
-class Node:
+class Node(rig.Process):
     """A process with its descendants. Start it from the main thread: it dies with the thread that has started it."""
 
     def __init__(self, command, log_path, env=None, user=None):
         switch = ["--reuid", user, "--regid", user, "--init-groups"] if user and os.geteuid() == 0 else []
-        self.command = ["setpriv", "--pdeathsig", "KILL", *switch, "--", *map(str, command)]
-        self.log_path, self.env, self.process = log_path, {**os.environ, **(env or {})}, None
-        atexit.register(self.kill)
-
-    def start(self):
-        with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(self.command, env=self.env, cwd="/", stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        return self
-
-    def running(self):
-        return self.process is not None and self.process.poll() is None
+        self.env = os.environ | (env or {})
+        super().__init__(["setpriv", "--pdeathsig", "KILL", *switch, "--", *command], log_path, env=self.env, cwd="/")
 
     def signal(self, number):
         if not self.running():
@@ -86,12 +64,7 @@ class Node:
             self.process.wait()
 
     def stop(self):
-        self.process.terminate()
-        return self.process.wait(PATIENCE_S)
-
-    def log(self):
-        with open(self.log_path, errors="replace") as log:
-            return log.read()
+        return super().stop(PATIENCE_S)
 
 
 class Link:

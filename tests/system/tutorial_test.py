@@ -1,5 +1,4 @@
 """The tutorial and the guide to webhooks, run as a reader pastes them. Argument: the program `drom`."""
-import http.server
 import os
 import runpy
 import subprocess
@@ -9,6 +8,8 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+from http_mock import HttpMock
+from rig import Process, until
 from service import PATIENCE_S, data_folder, free_port
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "docs"))
@@ -58,22 +59,11 @@ class Pages(unittest.TestCase):
     def delivery(self, secret):
         """Headers and body of a real webhook."""
         got = []
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                got.append((self.headers, self.rfile.read(int(self.headers["Content-Length"]))))
-                self.send_response_only(204)
-                self.end_headers()
-
         (self.folder / "signer.yaml").write_text(SIGNER, encoding="utf-8")
-        with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
-            server.timeout = PATIENCE_S
-            with subprocess.Popen([PROGRAM, "run", self.folder / "signer.yaml", "-D", f"port={server.server_port}",
-                                   "-D", f"secret={secret}"],
-                                  stderr=subprocess.DEVNULL) as sender:
-                server.handle_request()
-                sender.kill()
-        return got[0]
+        server = self.enterContext(HttpMock(lambda request: got.append((request.headers, request.body)) or 204))
+        command = [PROGRAM, "run", self.folder / "signer.yaml", "-D", f"port={server.server_port}", "-D", f"secret={secret}"]
+        with Process(command, self.folder / "signer.log"):
+            return until(lambda: got, "the webhook")[0]
 
     def test_the_verifier_takes_either_secret_and_nothing_else(self):
         write(WEBHOOKS, self.folder)

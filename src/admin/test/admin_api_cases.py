@@ -2,14 +2,11 @@
 import http.client
 import json
 import os
-import re
-import signal
 import sqlite3
 import ssl
 import stat
 import subprocess
 import tempfile
-import time
 import unittest
 from contextlib import closing
 from pathlib import Path
@@ -17,6 +14,7 @@ from urllib.parse import urlencode
 
 import jsonschema
 import openapi_spec_validator
+from rig import Process, until
 from service import PATIENCE_S, free_port
 
 PROGRAM = os.environ["DROM_PROGRAM"]
@@ -64,37 +62,24 @@ class Case(unittest.TestCase):
 
     def start(self, *arguments):
         log = self.folder / "log"
-        with log.open("wb") as output:
-            self.process = subprocess.Popen([PROGRAM, *arguments], stderr=output, cwd=self.folder, env=self.environment)
-        self.addCleanup(self.process.wait)
-        self.addCleanup(self.process.kill)
-        self.link = self.until(lambda: re.search(r"console: (https?://127.0.0.1:(\d+)/(?:#token=(\w+))?)\n", log.read_text()))
+        log.write_text("")
+        self.drom = self.enterContext(Process([PROGRAM, *arguments], log, cwd=self.folder, env=self.environment))
+        self.link = self.drom.until_match(r"console: (https?://127.0.0.1:(\d+)/(?:#token=(\w+))?)\n")
         self.port, self.token = int(self.link[2]), self.link[3] or TOKEN
-        self.until(lambda: self.ask("info")[0] == 200)
+        until(lambda: self.ask("info")[0] == 200)
 
     def run_routes(self, *arguments, routes=ROUTES):
         (self.folder / "routes.yaml").write_text(routes)
         self.start("run", "routes.yaml", "--console", "--management-port", "0", "-D", f"drom.http.port={self.orders}",
                    "-D", "drom.http.host=127.0.0.1", *arguments)
-        self.until(lambda: "http listening" in self.log())
+        until(lambda: "http listening" in self.drom.log())
 
     def command(self, *arguments):
         return subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, cwd=self.folder, env=self.environment,
                               timeout=PATIENCE_S, check=False)
 
     def stop(self):
-        self.process.send_signal(signal.SIGTERM)
-        self.assertEqual(self.process.wait(PATIENCE_S), 0, self.log())
-
-    def log(self):
-        return (self.folder / "log").read_text()
-
-    def until(self, condition):
-        deadline = time.monotonic() + PATIENCE_S
-        while not (found := condition()):
-            self.assertLess(time.monotonic(), deadline, self.log())
-            time.sleep(0.01)
-        return found
+        self.assertEqual(self.drom.stop(), 0, self.drom.log())
 
     def request(self, method, path, body=None, headers=None, port=None):
         connection = (http.client.HTTPSConnection("127.0.0.1", self.port, timeout=PATIENCE_S, context=self.tls) if self.tls
@@ -138,8 +123,7 @@ class Access(Case):
 
     def test_the_file_of_a_killed_process_is_not_believed(self):
         self.run_routes()
-        self.process.kill()
-        self.process.wait()
+        self.drom.kill()
         self.assertIn("no process of this user has the management port on", self.command("console").stderr)
         self.assertEqual(list((self.folder / "drom").iterdir()), [])
 
@@ -147,13 +131,13 @@ class Access(Case):
         (self.folder / "drom").mkdir()
         (self.folder / "drom").chmod(0o755)
         self.run_routes()
-        self.assertIn("commands will not find this process", self.log())
+        self.assertIn("commands will not find this process", self.drom.log())
         self.assertEqual(list((self.folder / "drom").iterdir()), [])
 
     def test_given_tokens_are_not_printed_and_one_only_reads(self):
         self.environment |= {"DROM_MANAGEMENT_TOKEN": TOKEN, "DROM_MANAGEMENT_READTOKEN": READER}
         self.run_routes()
-        self.assertNotIn(TOKEN, self.log() + self.command("console").stdout)
+        self.assertNotIn(TOKEN, self.drom.log() + self.command("console").stdout)
         self.token = READER
         self.assertIs(self.ask("info")[1]["mayWrite"], False)
         self.assertEqual(self.refusal("routes/state", {"id": "relay", "action": "suspend"}), "read_only")
@@ -232,10 +216,10 @@ class Work(Case):
         self.order(42, '{"n": 9007199254740993, "price": 1.10, "item": "tee", "password": "hunter2"}')
         self.assertEqual(len(self.checked("taps", id=tap["id"])["moments"]), 1)
         self.assertTrue(self.checked("taps/stop", {"id": tap["id"]})["ended"])
-        (group,) = self.until(lambda: self.checked("dead-letters")["groups"])
+        (group,) = until(lambda: self.checked("dead-letters")["groups"])
         self.assertIn("no item tee in order #", group["cause"])
         self.assertEqual(self.checked("stores")["stores"][0]["counts"]["dead"], 1)
-        self.until(lambda: self.checked("timeline", q="42")["moments"])
+        until(lambda: self.checked("timeline", q="42")["moments"])
         (item,) = self.checked("items", store="outbox:orders", cause=group["cause"])["items"]
         body = self.checked("item", store="outbox:orders", id=item["id"])["messages"][0]["body"]
         selection = {"store": "outbox:orders", "ids": [item["id"]], "dryRun": True, "actor": "ada", "reason": "a typo"}
@@ -243,16 +227,16 @@ class Work(Case):
         self.assertEqual(self.checked("jobs/cancel", {"id": dropped["id"]})["state"], "cancelled")
         job = self.checked("jobs", selection | {"action": "edit", "replacement": {"body": body.replace("tee", "tea")}})
         self.checked("jobs/start", {"id": job["id"]})
-        self.until(lambda: len(self.shipped()) > 1)
+        until(lambda: len(self.shipped()) > 1)
         self.assertEqual(self.shipped(), ["opened", '{"n": 9007199254740993, "price": 1.10, "item": "tea", "password": "hunter2"}'])
         detail = self.checked("item", store="outbox:orders", id=item["id"])
         self.assertEqual(detail["originals"][0]["body"], body)
         self.assertIn(("ada (token from 127.0.0.1)", "a typo"), [(event["actor"], event["detail"]) for event in detail["events"]])
         self.checked("jobs", id=job["id"])
         self.assertEqual(len(self.checked("jobs")["jobs"]), 3)
-        self.until(lambda: any(route["count"] for one in self.checked("readings")["readings"] for route in one["routes"]))
+        until(lambda: any(route["count"] for one in self.checked("readings")["readings"] for route in one["routes"]))
         (node,) = self.checked("nodes")["nodes"]
-        self.assertEqual((node["pid"], node["host"], node["holds"]), (self.process.pid, os.uname().nodename, ["outbox_orders"]))
+        self.assertEqual((node["pid"], node["host"], node["holds"]), (self.drom.process.pid, os.uname().nodename, ["outbox_orders"]))
         (breaker,) = self.checked("breakers")["breakers"]
         opened = self.checked("breakers/state", {"name": breaker["name"], "state": "held open"})
         self.assertEqual(opened["breakers"][0]["state"], "held open")
@@ -262,7 +246,7 @@ class Work(Case):
     def test_stored_work_is_served_while_no_engine_runs(self):
         self.run_routes()
         self.order(7, "tee")
-        self.until(lambda: self.ask("dead-letters")[1]["groups"])
+        until(lambda: self.ask("dead-letters")[1]["groups"])
         self.stop()
         for source, action, phase in ((["--url", "shop.db"], "park", "parked"), (["routes.yaml"], "retry", "due")):
             self.start("console", *source)
@@ -270,7 +254,7 @@ class Work(Case):
             self.assertEqual(self.ask("nodes")[1], {"nodes": []})
             self.assertEqual(self.refusal("routes/state", {"id": "relay", "action": "resume"}), "no_engine")
             self.ask("jobs", {"store": "outbox:orders", "action": action, "filter": {"key": "7"}})
-            self.until(lambda phase=phase: self.ask("stores")[1]["stores"][0]["counts"][phase] == 1)
+            until(lambda phase=phase: self.ask("stores")[1]["stores"][0]["counts"][phase] == 1)
             self.stop()
         self.assertEqual(self.shipped(), ["opened"])
 
@@ -279,15 +263,15 @@ class Work(Case):
         self.assertEqual(self.ask("info")[1]["name"], "routes")
         self.order(7, "tee")
         self.order(8, "tee")
-        self.until(lambda: self.ask("stores")[1]["stores"][0]["counts"]["dead"] == 2)
+        until(lambda: self.ask("stores")[1]["stores"][0]["counts"]["dead"] == 2)
         self.ask("routes/state", {"id": "relay", "action": "suspend"})
-        self.until(lambda: "suspended" in str(self.ask("routes")))
+        until(lambda: "suspended" in str(self.ask("routes")))
         job = self.ask("jobs", {"store": "outbox:orders", "action": "discard", "filter": {"phase": "dead"}, "dryRun": True})[1]
-        self.until(lambda: self.ask("jobs?id=" + job["id"])[1]["state"] == "planned")
+        until(lambda: self.ask("jobs?id=" + job["id"])[1]["state"] == "planned")
         self.ask("jobs", {"store": "outbox:orders", "action": "retry", "ids": ["1"]})
-        self.until(lambda: self.ask("stores")[1]["stores"][0]["counts"]["due"] == 1)
+        until(lambda: self.ask("stores")[1]["stores"][0]["counts"]["due"] == 1)
         self.ask("jobs/start", {"id": job["id"]})
-        self.until(lambda: self.ask("jobs?id=" + job["id"])[1]["refused"] == ["event 1 has become due meanwhile"])
+        until(lambda: self.ask("jobs?id=" + job["id"])[1]["refused"] == ["event 1 has become due meanwhile"])
         self.assertEqual([item["key"] for item in self.ask("items?store=outbox:orders")[1]["items"]], ["7"])
 
     def test_looking_creates_no_database(self):

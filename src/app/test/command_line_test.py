@@ -5,6 +5,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from rig import Process
+
 PROGRAM = ""
 
 
@@ -57,9 +59,8 @@ class CommandLine(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             (Path(folder) / "a.yaml").write_text(
                 "- from: {uri: 'timer:x?delay=0', steps: [{to: 'log:silent?level=OFF'}, {to: 'log:heard'}]}\n")
-            with subprocess.Popen([PROGRAM, "run", "a.yaml"], cwd=folder, stderr=subprocess.PIPE, text=True) as drom:
-                first = next((line for line in drom.stderr if "Exchange[" in line), "")
-                drom.kill()
+            with Process([PROGRAM, "run", "a.yaml"], Path(folder, "log"), cwd=folder) as drom:
+                first = drom.until_match(r".*Exchange\[")[0]
             self.assertIn("[heard]", first)
 
 

@@ -10,12 +10,12 @@ import sqlite3
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 import urllib.request
 from contextlib import closing
 from pathlib import Path
 
+from rig import Process, until
 from service import PATIENCE_S, free_port
 
 PROGRAM = ""
@@ -132,25 +132,18 @@ class Operator(unittest.TestCase):
     def objects(self, *arguments, **options):
         return [json.loads(line) for line in self.drom(*arguments, "--json", **options).splitlines()]
 
-    def until(self, condition):
-        deadline = time.monotonic() + PATIENCE_S
-        while not (found := condition()):
-            self.assertLess(time.monotonic(), deadline, "".join(log.read_text() for log in self.folder.rglob("log")))
-            time.sleep(0.03)
-        return found
-
-    def start(self, *arguments, routes=ROUTES, place=".", **options):
+    def start(self, *arguments, routes=ROUTES, place=".", env=None):
         folder = self.folder / place
         folder.mkdir(exist_ok=True)
         (folder / "shop.yaml").write_text(routes)
         self.port, self.management = free_port(), free_port()
-        with (folder / "log").open("w") as log:
-            process = self.spawn("run", "shop.yaml", "--management-port", str(self.management), "-D", "drom.http.host=127.0.0.1",
-                                 "-D", f"drom.http.port={self.port}", *arguments, cwd=folder, stderr=log, **options)
-        self.until(lambda: process.poll() or any(one["pid"] == process.pid and one.get("routesStarted", 0) == one.get("routes")
-                                                 for one in self.objects("ps")))
-        self.assertIsNone(process.poll(), (folder / "log").read_text())
-        return process
+        (folder / "log").write_text("")
+        command = [PROGRAM, "run", "shop.yaml", "--management-port", self.management, "-D", "drom.http.host=127.0.0.1",
+                   "-D", f"drom.http.port={self.port}", *arguments]
+        drom = self.enterContext(Process(command, folder / "log", cwd=folder, env=self.environment | (env or {})))
+        drom.while_running(lambda: any(one["pid"] == drom.process.pid and one.get("routesStarted", 0) == one.get("routes")
+                                       for one in self.objects("ps")), "all routes are started")
+        return drom.process
 
     def order(self, key, body):
         urllib.request.urlopen(f"http://127.0.0.1:{self.port}/orders?order={key}", body.encode(), PATIENCE_S).close()
@@ -179,13 +172,13 @@ class BesideAProcess(Operator):
         self.assertIn("nothing is dead or parked", self.errors)
         self.order(42, WRONG)
         self.order(43, WRONG)
-        event = self.until(lambda: re.search(r"event (\S+) of key '42'", (self.folder / "log").read_text()))[1]
-        self.until(lambda: [group["count"] for group in self.objects("dlq", "list")] == [2])
+        event = until(lambda: re.search(r"event (\S+) of key '42'", (self.folder / "log").read_text()))[1]
+        until(lambda: [group["count"] for group in self.objects("dlq", "list")] == [2])
 
         self.assertRegex(self.drom("ps"), rf"\n{process.pid} +\S+ +\S+ +3/3 ")
         self.assertRegex(self.drom("status", code=2), r"dead +subscriber:orders.shipping: 2 items\n +2 like id 1 \(key 42\): .*no tee")
         self.assertRegex(self.drom("top", "--once", "--interval", "0.1"), r"\naccept +started +0 +0 +0 +- +2 +0 ")
-        self.until(lambda: any(moment["outcome"] == "failed" for moment in self.objects("trace", "42")[0]["moments"]))
+        until(lambda: any(moment["outcome"] == "failed" for moment in self.objects("trace", "42")[0]["moments"]))
         self.assertRegex(self.drom("trace", event), r"(?s)orders.shipping, id 1, key 42: dead.*\n2\d{3}-\S+ +shipping .* failed: no tee")
         self.drom("trace", "44", code=3)
 
@@ -193,7 +186,7 @@ class BesideAProcess(Operator):
         self.drom("dlq", "edit", "42", "--dry-run", given=MENDED.encode())
         self.assertIn(WRONG, self.drom("dlq", "show", "42"))
         self.drom("dlq", "edit", "42", "--reason", "a typing error", given=MENDED.encode())
-        self.assertEqual(self.until(lambda: self.got("shipping")), [MENDED])
+        self.assertEqual(until(lambda: self.got("shipping")), [MENDED])
         shown = self.drom("dlq", "show", "42", "--store", "orders.shipping")
         self.assertRegex(shown, rf"edit by {getpass.getuser()}\b.*: a typing error")
         self.assertIn(WRONG, shown.partition("before an edit")[2])
@@ -210,7 +203,7 @@ class BesideAProcess(Operator):
         self.sql("INSERT INTO stock VALUES ('group'), ('letter'), ('saga'), ('timer')")
         self.order(42, "x")
         kinds = ["dead-letters", "group", "saga", "timer"]
-        self.until(lambda: sorted(group["store"].split(":")[0] for group in self.objects("dlq", "list")) == kinds)
+        until(lambda: sorted(group["store"].split(":")[0] for group in self.objects("dlq", "list")) == kinds)
         for source in ([], ["shop.db"], ["shop.yaml"]):
             found = self.objects("status", *source, code=2)[0]["attention"]
             self.assertEqual(sorted(one["subject"].split(":")[0] for one in found if one["kind"] in ("dead", "parked")), kinds)
@@ -218,23 +211,23 @@ class BesideAProcess(Operator):
         self.assertEqual(len(re.findall(r"(?m)^\S+, id \S+, key 42: ", self.drom("dlq", "show", "42"))), 4)
         self.sql("DELETE FROM stock")
         self.assertIn("4 items will be tried again", self.drom("dlq", "retry", "42"))
-        self.until(lambda: sorted(self.sql("SELECT * FROM stock")) == [("group",), ("letter",), ("saga",), ("timer",)])
-        self.until(lambda: not self.objects("status", code=None)[0]["attention"])
+        until(lambda: sorted(self.sql("SELECT * FROM stock")) == [("group",), ("letter",), ("saga",), ("timer",)])
+        until(lambda: not self.objects("status", code=None)[0]["attention"])
 
     def test_a_replay_reaches_one_subscriber(self):
         self.start()
         for key in ("a", "b"):
             self.order(key, key)
-        self.until(lambda: len(self.sql("SELECT * FROM got")) == 4)
+        until(lambda: len(self.sql("SELECT * FROM got")) == 4)
         self.drom("outbox", "replay", "--key", "a", code=64)
         self.assertIn("mail, shipping", self.errors)
         self.drom("outbox", "replay", "--subscriber", "mail", code=64)
         self.drom("outbox", "replay", "--to", "1h", "--subscriber", "mail", code=3)
         self.assertEqual(self.objects("outbox", "replay", "--from", "1h", "--subscriber", "mail", "--dry-run")[0]["total"], 2)
         self.drom("outbox", "replay", "--key", "b", "--subscriber", "mail", "--name", "orders")
-        self.until(lambda: len(self.got("mail")) == 3)
+        until(lambda: len(self.got("mail")) == 3)
         self.drom("outbox", "replay", "1", "--subscriber", "mail", "--url", "shop.db")
-        self.until(lambda: len(self.got("mail")) == 4)
+        until(lambda: len(self.got("mail")) == 4)
         self.assertEqual((self.got("mail")[2:], sorted(self.got("shipping"))), (["b", "a"], ["a", "b"]))
 
     def test_status_names_a_breaker_a_route_and_what_waits_for_them(self):
@@ -245,26 +238,26 @@ class BesideAProcess(Operator):
         urllib.request.urlopen(urllib.request.Request(url + "/api/v1/routes/state", b'{"id": "accept", "action": "suspend"}', {
             "Authorization": "Bearer " + TOKEN, "Content-Type": "application/json"}), timeout=PATIENCE_S).close()
         wanted = {("breaker", "payments"), ("route", "accept"), ("late", "subscriber:orders.mail")}
-        self.until(lambda: wanted <= {(one["kind"], one["subject"])
-                                      for one in self.objects("status", "--max-age", "1ms", code=2)[0]["attention"]})
+        until(lambda: wanted <= {(one["kind"], one["subject"])
+                                 for one in self.objects("status", "--max-age", "1ms", code=2)[0]["attention"]})
         self.assertIn("-> drom trace 7\n", self.drom("status", "--max-age", "1ms", code=2))
 
     def test_status_names_the_option_that_limits_a_backlog_and_does_not_call_it_a_fault(self):
         window = "route send: raise concurrentConsumers (now 4)"
         process = self.start("-D", "connections=2", routes=BACKLOG)
         pool = f"calls to 127.0.0.1:{self.port}: raise connectionsPerRoute (now 2)"
-        self.until(lambda: self.objects("status")[0]["limitedBy"] == [pool, window])
+        until(lambda: self.objects("status")[0]["limitedBy"] == [pool, window])
         process.kill()
         process.wait()
         self.start("-D", "connections=20", routes=BACKLOG)
-        self.until(lambda: self.drom("status").endswith(f"since its start.\nLimited by {window}\n"))
+        until(lambda: self.drom("status").endswith(f"since its start.\nLimited by {window}\n"))
 
     def test_status_names_the_pool_of_a_data_source(self):
         if "DROM_TEST_POSTGRES" not in os.environ:
             self.skipTest("no PostgreSQL")
         bean = f'- beans: [{{ name: db, type: drom.postgres, properties: {{ url: "{os.environ["DROM_TEST_POSTGRES"]}", poolSize: 2 }} }}]'
         self.start(routes=re.sub('to: "http://.*"', 'transacted: { steps: [to: "sql:SELECT pg_sleep(0.2)"] }', BACKLOG) + bean)
-        self.until(lambda: "data source db: raise poolSize (now 2)" in self.objects("status")[0]["limitedBy"])
+        until(lambda: "data source db: raise poolSize (now 2)" in self.objects("status")[0]["limitedBy"])
 
     def test_of_several_processes_a_change_needs_one(self):
         first, second = (self.start(routes=IDLE, place=place) for place in ("a", "b"))

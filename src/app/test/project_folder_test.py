@@ -1,14 +1,15 @@
 """Folders as projects keep them, and Camel's settings. Argument: the program `drom`."""
 import os
+import re
 import subprocess
 import sys
 import tempfile
-import time
 import unittest
 import urllib.request
 from pathlib import Path
 
-from service import PATIENCE_S, free_port
+from rig import Process
+from service import free_port
 
 PROGRAM = ""
 
@@ -32,18 +33,13 @@ class Project(unittest.TestCase):
         return ran.returncode, ran.stdout + ran.stderr
 
     def start(self, *arguments, **variables):
-        with self.log.open("w") as log:
-            process = subprocess.Popen([PROGRAM, "run", *arguments], cwd=self.folder, env=os.environ | variables, stdout=log, stderr=log)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.terminate)
+        self.log.write_text("")
+        self.running = Process([PROGRAM, "run", *arguments], self.log, cwd=self.folder, env=os.environ | variables).start()
+        self.addCleanup(self.running.stop)
         return self.wait_for("running: ")
 
     def wait_for(self, text):
-        deadline = time.monotonic() + PATIENCE_S
-        while text not in self.log.read_text():
-            self.assertLess(time.monotonic(), deadline, self.log.read_text())
-            time.sleep(0.01)
-        return self.log.read_text()
+        return self.running.until_match(re.escape(text)).string
 
 
 class Files(Project):

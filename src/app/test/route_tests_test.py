@@ -1,6 +1,4 @@
 """What `drom test` prints and writes, and how it treats real servers. Argument: the program `drom`."""
-import contextlib
-import http.server
 import pathlib
 import re
 import select
@@ -12,38 +10,23 @@ import threading
 import unittest
 from xml.etree import ElementTree
 
+from http_mock import HttpMock
+
 PROGRAM = ""
-
-
-class Slow(http.server.BaseHTTPRequestHandler):
-    """/slow answers after a while, /never when all tests are done."""
-
-    release = threading.Event()
-
-    def do_GET(self):
-        self.release.wait(0.3 if self.path == "/slow" else None)
-        self.send_response(200)
-        self.send_header("Content-Length", "4")
-        self.end_headers()
-        with contextlib.suppress(OSError):  # whose deadline has come
-            self.wfile.write(b"done")
-
-    def log_message(self, *_):
-        pass
 
 
 class RealServers(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Slow)
-        cls.server.daemon_threads = True
-        threading.Thread(target=cls.server.serve_forever, daemon=True).start()
+        ended = threading.Event()
 
-    @classmethod
-    def tearDownClass(cls):
-        Slow.release.set()
-        cls.server.shutdown()
-        cls.server.server_close()
+        def slow(request):
+            """/slow answers after a while, /never when all tests are done."""
+            ended.wait(0.3 if request.path == "/slow" else None)
+            return 200, "done"
+
+        cls.server = cls.enterClassContext(HttpMock(slow))
+        cls.addClassCleanup(ended.set)
 
     def run_test(self, steps, test):
         text = f"""

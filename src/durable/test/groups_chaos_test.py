@@ -10,6 +10,7 @@ import threading
 import time
 
 from durable_nodes import SERVERS, Cluster, Node, available
+from rig import SLOWDOWN, poll, slowed
 
 SIZE, KEYS, CLIENTS, NODES = 4, 4, 3, 3
 UNTIMED = (0, 1)  # keys whose groups fill up on a slow machine too
@@ -121,9 +122,7 @@ def disturb(cluster, nodes, acknowledged, kills, dice):
         for kill in range(kills):
             if kill % 10 == 0:
                 log.read()
-                deadline = time.monotonic() + 1
-                while b"progress" not in log.read() and time.monotonic() < deadline:
-                    time.sleep(0.005)
+                poll(lambda: b"progress" in log.read(), 1, 0.005)
             if kill % 2 == 0:  # two processes die together
                 before = len(acknowledged)
                 cluster.until(lambda before=before: len(acknowledged) > before, "a message is stored", 0.005)
@@ -135,7 +134,7 @@ def disturb(cluster, nodes, acknowledged, kills, dice):
             if kill % 200 == 10:  # longer than the lease
                 frozen = dice.choice([other for other in nodes if other is not node]).process
                 frozen.send_signal(signal.SIGSTOP)
-                time.sleep(0.5)
+                time.sleep(0.5 * SLOWDOWN)
                 frozen.send_signal(signal.SIGCONT)
 
 
@@ -177,7 +176,7 @@ def main():
     parser.add_argument("--kills", type=int, default=50, help="for each database")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     parser.add_argument("--store", choices=SERVERS, action="append", help="by default all that are there")
-    parser.add_argument("--lease", default="300ms", help="on a server")
+    parser.add_argument("--lease", default=slowed(300), help="on a server")
     options = parser.parse_args()
     check_the_checker()
     passed = [campaign(options, "sqlite", 0, fault) for fault in PLANTED]

@@ -1,11 +1,10 @@
 """Engines with each kind of stored work, their receiver, and a database that goes back in time under them."""
 import contextlib
 import http.client
-import http.server
 import json
 import threading
-import time
 
+from http_mock import HttpMock
 from service import free_port
 from topology import PATIENCE_S, Engine, Running, until
 
@@ -41,42 +40,28 @@ ROUTES = """
 """
 
 
-class Receiver(http.server.BaseHTTPRequestHandler):
-    """Takes each call id once. The answer to a body with "old" waits for the test."""
-
-    def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"]))
-        self.server.calls.setdefault(self.headers["Idempotency-Key"], (self.path[1:].partition("?")[0], body.decode()))
-        if b"old" in body:
-            self.server.release.wait(PATIENCE_S)
-        with contextlib.suppress(OSError):
-            self.wfile.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
-
-    def log_message(self, *_):
-        pass
-
-
-class Shop(Running, http.server.ThreadingHTTPServer):
+class Shop(Running, HttpMock):
     """`sql` runs a statement on the current database."""
-    request_queue_size = 128
 
     def __init__(self, folder, bean, sql, routes=ROUTES, processes=2):
-        super().__init__(("127.0.0.1", 0), Receiver)
         self.sql, self.calls, self.release = sql, {}, threading.Event()
+        super().__init__()
         self.ports = [free_port() for _ in range(processes)]
         routes = routes.replace("ONCE", "idempotencyKey=${header.CamelDeliveryId}&PATIENT").replace("PATIENT", "responseTimeout=10m")
-        text = bean + routes.replace("RECEIVER", f"http://127.0.0.1:{self.server_port}")
+        text = bean + routes.replace("RECEIVER", self.url)
         self.engines = [Engine(folder, f"engine{port}", text, f"-Ddrom.http.port={port}", env={"DROM_MANAGEMENT_TOKEN": TOKEN})
                         for port in self.ports]
 
-    def __enter__(self):
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-        return super().__enter__()
-
     def __exit__(self, failure, *_):
         super().__exit__(failure)
-        self.shutdown()
-        self.server_close()
+        self.close()
+
+    def answer(self, request):
+        """Takes each call id once. The answer to a body with "old" waits for the test."""
+        self.calls.setdefault(request.headers["Idempotency-Key"], (request.path[1:].partition("?")[0], request.body.decode()))
+        if b"old" in request.body:
+            self.release.wait(PATIENCE_S)
+        return 200, request.body
 
     def ask(self, path, body, port=None, **headers):
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port or self.ports[0], timeout=PATIENCE_S)) as link:
@@ -94,12 +79,14 @@ class Shop(Running, http.server.ThreadingHTTPServer):
     def job(self, path, **order):
         headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"}
         job = json.loads(self.ask(f"/api/v1/{path}", json.dumps(order), self.engines[0].port, **headers)[1])
-        while job["state"] in ("counting", "running"):
-            time.sleep(0.1)
+
+        def ended():
             with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.engines[0].port)) as link:
                 link.request("GET", f"/api/v1/jobs?id={job['id']}", None, headers)
-                job = json.load(link.getresponse())
-        return job
+                found = json.load(link.getresponse())
+            return found["state"] not in ("counting", "running") and found
+
+        return until(ended, "the job ends") if job["state"] in ("counting", "running") else job
 
     def got(self, path):
         return [body for where, body in list(self.calls.values()) if where == path]

@@ -12,6 +12,7 @@ from unittest import mock
 
 from collector import HANG, Collector, attributes
 from jwt_issuer import Issuer
+from rig import Process
 from service import Service, data_folder, free_port
 
 HERE = Path(__file__).resolve().parent
@@ -22,8 +23,7 @@ TOKEN = "s3cr3t-of-the-hook"
 class Case(unittest.TestCase):
     def setUp(self):
         self.data = self.enterContext(data_folder())
-        self.collector = Collector()
-        self.addCleanup(self.collector.close)
+        self.collector = self.enterContext(Collector())
 
     def start(self, routes, *arguments, **variables):
         self.management = free_port()
@@ -54,10 +54,7 @@ class OneTrace(Case):
         if not program:
             self.assertFalse(os.environ.get("DROM_CI"), name + " is not installed")
             self.skipTest(name + " is not installed")
-        server = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", program, *map(str, arguments)],
-                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(server.wait)
-        self.addCleanup(server.kill)
+        self.enterContext(Process(["setpriv", "--pdeathsig", "KILL", program, *arguments], Path(self.data, name + ".log")))
 
     def start_redis(self):
         port = free_port()
@@ -212,8 +209,7 @@ class Transport(Case):
         tls.load_cert_chain(pem, key)
         tls.load_verify_locations(pem)
         tls.verify_mode = ssl.CERT_REQUIRED
-        self.collector = Collector(tls)
-        self.addCleanup(self.collector.close)
+        self.collector = self.enterContext(Collector(tls))
         service = self.start("calls.yaml", EXPORTER_OTLP_TRACES_CERTIFICATE=pem, EXPORTER_OTLP_CLIENT_CERTIFICATE=pem,
                              EXPORTER_OTLP_CLIENT_KEY=key, EXPORTER_OTLP_COMPRESSION="gzip",
                              EXPORTER_OTLP_HEADERS="authorization=Bearer%20hunter2")

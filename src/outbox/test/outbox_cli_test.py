@@ -11,6 +11,8 @@ import sys
 import tempfile
 import unittest
 
+from rig import Process
+
 PROGRAM = ""
 
 
@@ -132,14 +134,11 @@ class Cli(unittest.TestCase):
                    {"from": {"uri": f"outbox:orders?subscriber={subscriber}&createTable=false",
                              "steps": [{"log": "GOT ${body}"}]}}], route)
         route.flush()
-        log = ""
-        with subprocess.Popen(["timeout", "30", PROGRAM, "run", route.name], stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True) as process:
-            while until not in log and (line := process.stdout.readline()):
-                log += line
-            process.terminate()
-        self.assertIn(until, log)
-        return log
+        log = self.enterContext(tempfile.NamedTemporaryFile())
+        with Process([PROGRAM, "run", route.name], log.name) as drom:
+            found = drom.until_match(re.escape(until) + r".*\n")
+            drom.stop()
+        return found.string[:found.end()]
 
     def check_that_a_missing_grant_costs_no_event(self, grant, url):
         for whose in ([], ["--subscriber", "billing"], ["--subscriber", "mail"]):

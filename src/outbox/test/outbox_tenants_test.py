@@ -19,7 +19,8 @@ class Scenarios:
     def setUp(self):
         if not available(self.kind):
             self.skipTest("no server")
-        self.cluster, self.prefix = self.enterContext(Cluster(sys.argv[1], self.kind, "\n")), "t" + uuid.uuid4().hex[:8] + "_"
+        self.cluster = self.enterContext(Cluster(sys.argv[1], self.kind, "\n", whole_server=True))
+        self.prefix = "t" + uuid.uuid4().hex[:8] + "_"
         init = subprocess.check_output([sys.argv[1], "outbox", "init", "--name", "x", "--dialect", self.kind], text=True)
         self.ddl, self.counter = init[:init.index("CREATE TABLE IF NOT EXISTS drom_lease")], 0
         self.cluster.sql("CREATE TABLE got (seq serial PRIMARY KEY, tenant text, k text, n text)")

@@ -1,46 +1,22 @@
 """Passwords and tokens change under a running relay, on real databases. The token server is a mock. Argument: the program `drom`."""
 import base64
 import hmac
-import http.server
 import json
 import os
 import re
 import subprocess
 import sys
-import threading
 import time
 import unittest
 import urllib.parse
 import uuid
 from pathlib import Path
 
+from http_mock import HttpMock
 from service import PATIENCE_S, Service, data_folder, dropping
 
 PROGRAM = ""
 EVENTS = 100  # before the rotation, and again after it
-
-
-class Mock(http.server.ThreadingHTTPServer):
-    """Answers each POST with answer(path, headers, body), which gives a status and a JSON value."""
-
-    def __init__(self, test, answer):
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                status, value = answer(self.path, self.headers, self.rfile.read(int(self.headers["Content-Length"])).decode())
-                body = json.dumps(value).encode()
-                self.send_response(status)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, *_):
-                pass
-
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server_port}"
-        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
-        test.addCleanup(self.server_close)
-        test.addCleanup(self.shutdown)
 
 
 def output(*command):
@@ -128,8 +104,8 @@ class Database(Case):
         """Entra ID for a workload identity. Only its last token is the password of the role."""
         self.requests, self.down = [], False
 
-        def answer(path, _, body):
-            self.requests.append((path, dict(urllib.parse.parse_qsl(body))))
+        def answer(request):
+            self.requests.append((request.path, dict(urllib.parse.parse_qsl(request.body.decode()))))
             if self.down:
                 return 503, {}
             if self.requests[-1][1].get("client_assertion") != (self.secrets / "jwt").read_text().strip():
@@ -137,7 +113,8 @@ class Database(Case):
             return 200, {"token_type": "Bearer", "expires_in": 3599, "access_token": self.new_password()}
 
         self.mount(jwt="S3CRET.jwt\n")
-        self.environment += [f"AZURE_AUTHORITY_HOST={Mock(self, answer).url}/", "AZURE_TENANT_ID=shop", "AZURE_CLIENT_ID=relay",
+        authority = self.enterContext(HttpMock(answer))
+        self.environment += [f"AZURE_AUTHORITY_HOST={authority.url}/", "AZURE_TENANT_ID=shop", "AZURE_CLIENT_ID=relay",
                              f"AZURE_FEDERATED_TOKEN_FILE={self.secrets}/jwt", "AZURE_CLIENT_SECRET="]
 
     def revoke_token(self):
@@ -171,6 +148,10 @@ class Postgres(Database):
     def sessions(self, condition):
         return int(self.sql(f"SELECT count(*) FROM pg_stat_activity WHERE usename LIKE '{self.name}%' AND {condition}"))
 
+    def await_stream(self, user):
+        """Delivered events do not show that the stream is back: without one, the relay polls the tables."""
+        self.drom.until(lambda: self.sessions(f"backend_type = 'walsender' AND usename = '{user}'") == 1, "the stream is back")
+
     def test_a_polling_relay_follows_a_file_that_is_late_and_empty_for_a_while(self):
         def rotate():
             password = self.new_password()
@@ -199,7 +180,7 @@ class Postgres(Database):
         rotate()
         self.relay(f'url: "postgresql://{{{{secret:db#username}}}}:{{{{secret:db#password}}}}@{self.place}"', "cdc")
         self.load(rotate)
-        self.assertEqual(self.sessions(f"backend_type = 'walsender' AND usename = '{users[-1]}'"), 1)
+        self.await_stream(users[-1])
         self.finish()
 
     def with_tokens(self, mode):
@@ -228,6 +209,7 @@ class Postgres(Database):
     def test_a_cdc_relay_gets_a_new_token_for_its_stream(self):
         self.with_tokens("cdc")
         self.load(self.revoke_token)
+        self.await_stream(self.name)
         self.finish()
 
 
@@ -262,7 +244,8 @@ class MariaDb(Database):
 
 class Http(Case):
     def test_each_endpoint_follows_its_own_file(self):
-        def answer(path, headers, body):
+        def answer(request):
+            path, headers, body = request.path, request.headers, request.body.decode()
             if path == "/token":
                 return 200, {"access_token": base64.b64decode(headers["Authorization"][6:]).decode(), "expires_in": 3600}
             got[path] = headers["Authorization"]
@@ -272,7 +255,7 @@ class Http(Case):
             return (401 if path == "/oauth" and got[path] != valid else 200), {}
 
         got, valid = {}, "Bearer shop:S3CRET"
-        url = Mock(self, answer).url
+        url = self.enterContext(HttpMock(answer)).url
         self.mount(a="S3CRET", b="S3CRET", c="S3CRET")  # equal values must not be mixed up
         self.start(f"""
 - beans:

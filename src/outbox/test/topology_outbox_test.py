@@ -1,7 +1,5 @@
 """Two processes relay outboxes of every kind through failovers and migrations. Arguments: the program `drom`, and names of cases."""
 import collections
-import contextlib
-import http.server
 import itertools
 import re
 import subprocess
@@ -11,6 +9,7 @@ import time
 import unittest
 
 from database_pairs import MariadbPair, PostgresPair
+from http_mock import HttpMock
 from releases import released_program
 from topology import Engine, judge, repeating, until
 
@@ -26,32 +25,21 @@ TENANTS = {"schema": ("outbox_schema", "tenantQuery=SELECT current_schema()"),
            "database": ("outbox_database", "tenantQuery=SELECT current_database()&tenantKind=database")}
 
 
-class Receiver(http.server.ThreadingHTTPServer):
+class Receiver(HttpMock):
     """Has an effect for each new pair of event id and body, and answers while `answers` is set."""
-    request_queue_size = 512
 
     def __init__(self):
-        super().__init__(("127.0.0.1", 0), Delivery)
         self.inboxes, self.answers = collections.defaultdict(dict), threading.Event()
         self.answers.set()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        super().__init__(keep_alive=True)
+
+    def answer(self, request):
+        self.inboxes[request.path[1:]][request.headers["eventId"], int(request.body)] = True
+        self.answers.wait()
+        return 204
 
     def numbers(self, outbox):
         return [number for _, number in self.inboxes[outbox].copy()]
-
-
-class Delivery(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def do_POST(self):
-        number = int(self.rfile.read(int(self.headers["Content-Length"])))
-        self.server.inboxes[self.path[1:]][self.headers["eventId"], number] = True
-        self.server.answers.wait()
-        self.wfile.write(b"HTTP/1.1 204 No Content\r\n\r\n")
-
-    def handle(self):
-        with contextlib.suppress(OSError):
-            super().handle()
 
 
 def events(numbers):

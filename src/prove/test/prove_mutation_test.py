@@ -3,7 +3,6 @@
 Sample tries one mutant of each safeguard, which DROM_SEED chooses. All tries each, and prints the score."""
 import collections
 import http.client
-import http.server
 import json
 import os
 import pathlib
@@ -11,7 +10,6 @@ import random
 import re
 import shutil
 import sqlite3
-import subprocess
 import sys
 import threading
 import time
@@ -19,7 +17,9 @@ import unittest
 from contextlib import closing, contextmanager
 
 import prove_test
+from http_mock import HttpMock
 from mutants import HERE, mutants, subjects
+from rig import SLOWDOWN, Process
 from topology import until
 
 # The mutants that keep their guarantees.
@@ -126,13 +126,11 @@ class Real(Mutation):
         """Its port, if it has one. SIGKILL ends it."""
         options = [word for define in ["drom.http.host=127.0.0.1", "drom.http.port=0", "data=.", *defines] for word in ("-D", define)]
         log = self.folder / "log"
-        with log.open("w") as out, subprocess.Popen([prove_test.PROGRAM, "run", file, *options], cwd=self.folder, stderr=out) as process:
-            try:
-                until(lambda: "] running: " in log.read_text(), "the start")
-                found = re.search(r"listening on http://[\d.]+:(\d+)", log.read_text())
-                yield found and int(found[1])
-            finally:
-                process.kill()
+        log.write_text("")
+        with Process([prove_test.PROGRAM, "run", file, *options], log, cwd=self.folder) as drom:
+            drom.until_match(r"\] running: .*\n")
+            found = re.search(r"listening on http://[\d.]+:(\d+)", drom.log())
+            yield found and int(found[1])
 
     def is_harmed(self, file, path, database, query, kills):
         """Clients repeat each request until it is answered. True if a row of `query` is then missing or there twice."""
@@ -192,32 +190,22 @@ class Real(Mutation):
         """What the services get when a file has passed the routes of flawed/ or advised/."""
         seen = []
 
-        class Service(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                seen.append((self.path, self.rfile.read(int(self.headers["Content-Length"])), self.headers["Content-Type"]))
-                self.send_response(status)
-                self.send_header("Content-Length", "0")
-                self.end_headers()
-
-            def log_message(self, *_):
-                pass
+        def service(request):
+            seen.append((request.path, request.body, request.headers["Content-Type"]))
+            return status
 
         self.folder = self.home / f"{name}-{cure}-{status}"
         (self.folder / "in").mkdir(parents=True)
-        with http.server.HTTPServer(("127.0.0.1", 0), Service) as server:
+        with HttpMock(service) as server:
             text = re.sub(r"\w+\.invalid/", f"127.0.0.1:{server.server_port}/", (HERE / name).read_text())
             text = re.sub(r"uri: rabbitmq:.*", "uri: file:in?initialDelay=0&moveFailed=.failed", text)
             proof = self.prove(self.write("routes.yaml", text), *prove_test.BODY, code=1)["proofs"][0]
             self.assertTrue(proof["cure"] or not cure)
             self.write("routes.yaml", self.cured(text, proof["cure"] if cure else []))
             order = self.folder / self.write("in/order.json", '{"id": 8, "item": "dates"}')
-            threading.Thread(target=server.serve_forever).start()
-            try:
-                with self.running("routes.yaml"):
-                    until(lambda: seen and not order.exists(), "the end of the message")
-                    time.sleep(0.5)  # for a relay
-            finally:
-                server.shutdown()
+            with self.running("routes.yaml"):
+                until(lambda: seen and not order.exists(), "the end of the message")
+                time.sleep(0.5 * SLOWDOWN)  # for a further call by a relay, which must not come
         return seen
 
     def test_a_cured_route_makes_the_calls_of_the_original(self):

@@ -13,12 +13,12 @@ import subprocess
 import sys
 import tempfile
 import textwrap
-import time
 import unittest
 import urllib.parse
 from xml.etree import ElementTree
 
 import sqlserver
+from rig import Process, until
 
 PROGRAM = ""
 HERE = pathlib.Path(__file__).resolve().parent
@@ -369,8 +369,7 @@ class Isolation(Case):
 
     def test_a_signal_leaves_nothing_behind(self):
         with subprocess.Popen([PROGRAM, "prove", EXAMPLES / "booking"], env=self.environment, stdout=subprocess.DEVNULL) as process:
-            while process.poll() is None and not list(self.scratch.glob("*/*/journal")):
-                time.sleep(0.01)
+            until(lambda: process.poll() is not None or list(self.scratch.glob("*/*/journal")), "a journal", 0.01)
             process.send_signal(signal.SIGTERM)
         self.assertEqual(process.returncode, 128 + signal.SIGTERM)
         self.assertEqual(list(self.scratch.iterdir()), [])
@@ -379,11 +378,9 @@ class Isolation(Case):
         self.environment["DROM_FAILPOINTS"] = "uow.before_commit=kill"
         self.write("routes.yaml", "- beans: [{ name: db, type: drom.sqlite, properties: { file: a.db } }]\n"
                    "- from: { uri: 'timer:a?delay=0', steps: [transacted: { steps: [to: sql:SELECT 1] }, log: committed] }\n")
-        with subprocess.Popen([PROGRAM, "run", "routes.yaml"], cwd=self.folder, env=self.environment, stderr=subprocess.PIPE) as process:
-            committed = any(b"committed" in line for line in process.stderr)
-            process.terminate()
-            process.communicate(timeout=60)
-        self.assertEqual((committed, process.returncode), (True, 0))
+        with Process([PROGRAM, "run", "routes.yaml"], self.folder / "log", cwd=self.folder, env=self.environment) as drom:
+            drom.until_match("committed")
+            self.assertEqual(drom.stop(), 0)
 
 
 ON_SERVER = """

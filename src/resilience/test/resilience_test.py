@@ -4,43 +4,33 @@ import json
 import os
 import subprocess
 import sys
-import threading
 import unittest
 from contextlib import closing
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+from http_mock import HttpMock
 from service import Service, data_folder, free_port
 
 PROGRAM = ""
 TOKEN = "a-token-for-this-test"
 
 
-class Handler(BaseHTTPRequestHandler):
-    """Follows the server's script: a status, (status, Retry-After), "drop" or "hang"; then answers 200."""
+class Scripted(HttpMock):
+    """Follows its script: a status, (status, Retry-After), "drop" or "hang"; then answers 200."""
 
-    def do_GET(self):
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.server.seen.append((self.path, self.headers, body))
-        step = self.server.script.pop(0) if self.server.script else 200
+    def __init__(self):
+        self.seen, self.script = [], []
+        super().__init__()
+
+    def answer(self, request):
+        self.seen.append((request.path, request.headers, request.body))
+        step = self.script.pop(0) if self.script else 200
         if step == "hang":
-            self.rfile.read()  # until the client gives up
+            request.rfile.read()  # until the client gives up
         if isinstance(step, str):
-            return
+            return None
         status, later = step if isinstance(step, tuple) else (step, None)
-        self.send_response(status)
-        if later is not None:
-            self.send_header("Retry-After", later)
-        self.send_header("Set-Cookie", "user=ada")
-        self.send_header("X-Version", "7")
-        self.send_header("Content-Length", "8")
-        self.end_headers()
-        self.wfile.write(b"said %d" % status)
-
-    do_POST = do_PUT = do_GET
-
-    def log_message(self, *_):
-        pass
+        return status, f"said {status}", {"Set-Cookie": "user=ada", "X-Version": 7} | ({} if later is None else {"Retry-After": later})
 
 
 def bean(name="p", **options):
@@ -60,11 +50,7 @@ class Resilience(unittest.TestCase):
         self.management = free_port()
 
     def serve(self):
-        server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        server.seen, server.script = [], []
-        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
+        server = self.enterContext(Scripted())
         return server, f"127.0.0.1:{server.server_port}"
 
     def to(self, step="to", path="", **parameters):

@@ -181,14 +181,15 @@ class Postgres(Case):
         self.drom("outbox", "init", "--name", "x", "--url", self.url, "--apply")
         for kind in "jsonb", "json":
             self.cluster.sql(f"ALTER TABLE outbox_x ALTER payload TYPE {kind} USING payload::{kind}, ALTER headers TYPE {kind} USING NULL")
-            self.assertIn('got {"a": [1, "é"]} v', self.relays(RELAY, then=self.insert))
+            self.assertIn('got {"a":[1,"é"]} v', self.relays(RELAY, then=self.insert))
+            self.assertIn('got {"a": [1, "é"]} v', self.relays(RELAY.replace("x?", "x?jsonPayload=text&"), then=self.insert))
             self.assertRegex(self.relays(RELAY + WRITER), 'got {"b": ?2}')
             self.cluster.sql("""UPDATE outbox_x SET status = 'dead', headers = '{"h": "v"}' WHERE id = 1""")
             self.assertRegex(self.drom("dlq", "show", "1", "--url", self.url), '(?s)h\\W+v.*"é"')
             self.drom("dlq", "edit", "1", "--url", self.url, "--file", self.file('{"a": [2, "é"]}'), "--header", "i=w")
-            self.assertIn('got {"a": [2, "é"]} v', self.relays(RELAY))
+            self.assertIn('got {"a":[2,"é"]} v', self.relays(RELAY))
         self.assertIn("got {", self.relays(RELAY.replace("x?", "x?subscriber=mail&"), then=self.insert))
-        self.assertIn("ALTER payload TYPE text", self.refusal(RELAY.replace("x?", "x?mode=log&")))
+        self.assertIn("got {", self.relays(RELAY.replace("x?", "x?mode=log&"), then=self.insert))
 
 
 class Mysql(Case):

@@ -13,7 +13,7 @@ server_start() {
   port=$(free_port)
   if [[ -z ${DROM_PREFIX_S3:-} ]]; then
     export DROM_TEST_S3_JOURNAL=$dir/journal
-    command=(python3 -B "$s3_tests/small_s3.py" "$port" "$dir/journal")
+    command=(env "PYTHONPATH=$src/../tests/system" python3 -B "$s3_tests/small_s3.py" "$port" "$dir/journal")
   else
     command=(env AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=secret AWS_EC2_METADATA_DISABLED=true
       "$DROM_PREFIX_S3/bin/weed" server -dir="$dir" -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false

@@ -4,9 +4,10 @@ import socket
 import threading
 import time
 
+from rig import SLOWDOWN, slowed
 from s3_support import FAIL, KEY, MEGABYTE, Case, body, header, route, seen, served, when
 from seams import BEANS, aggregate, split, traced, transacted
-from small_s3 import Request, Store, fault
+from small_s3 import Store, fault
 
 LARGE = os.urandom(3 * MEGABYTE)
 
@@ -20,11 +21,8 @@ class WithFaults(Case):
 
     def setUp(self):
         super().setUp()
-        self.store, self.requests = Store(), []
-        self.url = f"http://127.0.0.1:{self.store.server_port}"
-        threading.Thread(target=self.store.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(self.store.server_close)
-        self.addCleanup(self.store.shutdown)
+        self.store, self.requests = self.enterContext(Store()), []
+        self.url = self.store.url
 
     def keys(self):
         return sorted(path.removeprefix("b/") for path in list(self.store.objects))
@@ -84,15 +82,15 @@ class WithFaults(Case):
         self.assertEqual(len(self.store.objects["b/k"][0]["x-amz-meta-h"]), 1970)
 
     def test_an_upload_that_makes_progress_outlasts_the_response_timeout(self):
-        class Slow(Request):
-            def do_PUT(self):
-                left = int(self.headers["Content-Length"])
-                while left and (piece := self.rfile.read(min(left, 200_000))):
-                    left -= len(piece)
-                    time.sleep(0.05 if left > 5 * MEGABYTE else 0)  # the rest can lie in the socket's buffer
-                self.wfile.write(b'HTTP/1.1 200 OK\r\nETag: "1"\r\nContent-Length: 0\r\n\r\n')
-        self.store.RequestHandlerClass = Slow
-        drom = self.start(served("put", self.to(keyName="k", responseTimeout="2s"), body("stored")))
+        def read_slowly(request, left):
+            pieces = []
+            while left and (piece := request.rfile.read(min(left, 200_000))):
+                pieces.append(piece)
+                left -= len(piece)
+                time.sleep(0.05 * SLOWDOWN if left > 5 * MEGABYTE else 0)  # the rest can lie in the socket's buffer
+            return b"".join(pieces)
+        self.store.read_body = read_slowly
+        drom = self.start(served("put", self.to(keyName="k", responseTimeout=slowed(2000)), body("stored")))
         self.assertEqual(drom.post("put", b"x" * 15_500_000), "stored")
 
     def test_objects_that_stay_do_not_hide_the_second_page(self):
@@ -193,7 +191,8 @@ class WithFaults(Case):
 
     def test_a_failed_upload_is_aborted_and_leaves_no_object(self):
         put = self.to(keyName="k", partSize=5 * MEGABYTE, multiPartUpload=True)
-        slow = {"circuitBreaker": {"resilience4jConfiguration": {"timeoutEnabled": True, "timeoutDuration": 2000}, "steps": [put]}}
+        limit = {"timeoutEnabled": True, "timeoutDuration": round(2000 * SLOWDOWN)}
+        slow = {"circuitBreaker": {"resilience4jConfiguration": limit, "steps": [put]}}
         drom = self.start(served("put", put, body("stored")), served("slow", slow))
         self.count(lambda request: request.query.get("partNumber") == "2", lambda _: fault(400, "BadDigest"), 1000)
         self.assertIn("BadDigest", drom.post("put", LARGE * 2))

@@ -4,10 +4,10 @@ import os
 import pathlib
 import re
 import subprocess
-import time
 import unittest
 import urllib.parse
 
+from rig import until_equal
 from service import PATIENCE_S, Service, data_folder
 
 for variable in [name for name in os.environ if name.startswith("AWS_") or name.lower().endswith("_proxy")]:
@@ -98,7 +98,4 @@ class Case(unittest.TestCase):
         return done.returncode, done.stdout + done.stderr
 
     def until(self, look, expected=True):
-        deadline = time.monotonic() + PATIENCE_S
-        while (found := look()) != expected and time.monotonic() < deadline:
-            time.sleep(0.05)
-        self.assertEqual(found, expected, "\n".join(drom.log()[-2000:] for drom in self.programs))
+        until_equal(look, expected, pause=0.05)

@@ -6,13 +6,14 @@ Every bucket exists. It checks no signatures, and ignores If-Match as many serve
 import base64
 import email.utils
 import hashlib
-import http.server
 import json
 import pathlib
 import sys
 import threading
 import time
 import urllib.parse
+
+from http_mock import HttpMock, Request
 
 KEPT_FIELDS = ("x-amz-meta-", "content-type", "content-encoding")
 
@@ -25,67 +26,7 @@ def fault(status, code):
     return status, {}, element("Error", element("Code", code), element("Message", code))
 
 
-class Store(http.server.ThreadingHTTPServer):
-    request_queue_size = 1024
-
-    def __init__(self, port=0, journal=None):
-        self.objects, self.uploads, self.lock, self.journal = {}, {}, threading.Lock(), None
-        self.hook = lambda _request: None  # returns an answer in place of the server's, or None
-        if journal:
-            self.replay(pathlib.Path(journal))
-        super().__init__(("127.0.0.1", port), Request)
-
-    def replay(self, journal):
-        self.journal = journal.open("a+b", buffering=0)
-        whole = journal.read_bytes().rpartition(b"\n")[0]  # a kill can cut the last line
-        self.journal.truncate(len(whole) + bool(whole))
-        for entry in map(json.loads, whole.splitlines()):
-            self.objects.pop(entry["path"], None)
-            if "fields" in entry:
-                self.objects[entry["path"]] = entry["fields"], base64.b64decode(entry["body"])
-
-    def note(self, **entry):
-        if self.journal:
-            self.journal.write(json.dumps(entry | {"ns": time.time_ns()}).encode() + b"\n")
-
-    def put(self, path, body, fields=()):
-        fields = {name.lower(): value for name, value in dict(fields).items() if name.lower().startswith(KEPT_FIELDS)}
-        fields |= {"ETag": f'"{hashlib.md5(body, usedforsecurity=False).hexdigest()}"',
-                   "Last-Modified": email.utils.formatdate(usegmt=True)}
-        if self.journal:
-            self.note(path=path, fields=fields, body=base64.b64encode(body).decode())
-        self.objects[path] = fields, body
-        return fields["ETag"]
-
-    def handle_error(self, *arguments):
-        if not isinstance(sys.exc_info()[1], OSError):
-            super().handle_error(*arguments)
-
-
-class Request(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
-    def log_message(self, *_):
-        pass
-
-    def serve(self):
-        path, _, query = self.requestline.split()[1].partition("?")
-        self.place = urllib.parse.unquote(path)[1:]
-        self.query = dict(urllib.parse.parse_qsl(query, keep_blank_values=True))
-        size = int(self.headers.get("Content-Length", 0))
-        self.body, self.cut_at = self.rfile.read(size), None  # a hook can cut the answer short
-        if len(self.body) < size:
-            raise ConnectionResetError
-        with self.server.lock:
-            status, fields, body = self.server.hook(self) or self.answer(self.server)
-        body = body.encode() if isinstance(body, str) else body
-        lines = [f"HTTP/1.1 {status} -", f"Content-Length: {len(body)}", *(f"{name}: {value}" for name, value in fields.items())]
-        self.wfile.write("\r\n".join([*lines, "", ""]).encode() + (b"" if self.command == "HEAD" else body[:self.cut_at]))
-        self.close_connection = self.cut_at is not None
-
-    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve  # noqa: N815
-
+class S3Request(Request):
     def answer(self, store):
         if "list-type" in self.query:
             return 200, {}, self.listing(store)
@@ -134,5 +75,49 @@ class Request(http.server.BaseHTTPRequestHandler):
         return 200, {}, element("CompleteMultipartUploadResult", element("ETag", etag))
 
 
+class Store(HttpMock):
+    request_class = S3Request
+
+    def __init__(self, port=None, journal=None):
+        self.objects, self.uploads, self.lock, self.journal = {}, {}, threading.Lock(), None
+        self.hook = lambda _request: None  # returns an answer in place of the server's, or None
+        if journal:
+            self.replay(pathlib.Path(journal))
+        super().__init__(port=port, keep_alive=True)
+
+    def replay(self, journal):
+        self.journal = journal.open("a+b", buffering=0)
+        whole = journal.read_bytes().rpartition(b"\n")[0]  # a kill can cut the last line
+        self.journal.truncate(len(whole) + bool(whole))
+        for entry in map(json.loads, whole.splitlines()):
+            self.objects.pop(entry["path"], None)
+            if "fields" in entry:
+                self.objects[entry["path"]] = entry["fields"], base64.b64decode(entry["body"])
+
+    def note(self, **entry):
+        if self.journal:
+            self.journal.write(json.dumps(entry | {"ns": time.time_ns()}).encode() + b"\n")
+
+    def put(self, path, body, fields=()):
+        fields = {name.lower(): value for name, value in dict(fields).items() if name.lower().startswith(KEPT_FIELDS)}
+        fields |= {"ETag": f'"{hashlib.md5(body, usedforsecurity=False).hexdigest()}"',
+                   "Last-Modified": email.utils.formatdate(usegmt=True)}
+        if self.journal:
+            self.note(path=path, fields=fields, body=base64.b64encode(body).decode())
+        self.objects[path] = fields, body
+        return fields["ETag"]
+
+    def answer(self, request):
+        path, _, query = request.requestline.split()[1].partition("?")
+        request.place = urllib.parse.unquote(path)[1:]
+        request.query = dict(urllib.parse.parse_qsl(query, keep_blank_values=True))
+        request.cut_at = None  # a hook can cut the answer short
+        with self.lock:
+            status, fields, body = self.hook(request) or request.answer(self)
+        body = body.encode() if isinstance(body, str) else body
+        request.reply(status, body[:request.cut_at], **{"Content-Length": len(body), **fields})
+        request.close_connection = request.cut_at is not None
+
+
 if __name__ == "__main__":
-    Store(int(sys.argv[1]), sys.argv[2]).serve_forever()
+    Store(int(sys.argv[1]), sys.argv[2]).thread.join()

@@ -5,34 +5,29 @@ sees of an outage. As a program it takes its port, its folder and the emulator's
 chaos campaign.
 """
 
-import contextlib
 import http.client
-import http.server
 import json
 import re
-import socket
 import sys
-import threading
 import time
 from collections import Counter
 from urllib.parse import parse_qsl
+
+from http_mock import HttpMock, Request
 
 
 def fault(status, code):
     return status, json.dumps({"__type": f"com.amazonaws.sqs#{code}", "message": "on purpose"}).encode()
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
+class Relayed(Request):
+    """Each connection of a client gets its own connection to the emulator."""
 
     def setup(self):
         super().setup()
-        self.server.links.add(self.connection)
         self.emulator = http.client.HTTPConnection("127.0.0.1", self.server.emulator_port)
 
     def finish(self):
-        self.server.links.discard(self.connection)
         self.emulator.close()
         super().finish()
 
@@ -42,41 +37,27 @@ class Handler(http.server.BaseHTTPRequestHandler):
         answer = self.emulator.getresponse()
         return answer.status, answer.read()
 
-    def do_POST(self):
-        length = int(self.headers["Content-Length"])
-        body = self.rfile.read(length)
-        if len(body) < length:
-            raise ConnectionResetError
-        target = self.headers.get("X-Amz-Target")
-        action = target.split(".")[1] if target else re.search(rb"Action=(\w+)", body)[1].decode()
-        self.server.calls[action] += 1
-        hook = self.server.hooks.get(action)
-        status, answer = hook(body, self.forward) if hook else self.forward(body)
-        self.wfile.write(b"HTTP/1.1 %d -\r\nContent-Length: %d\r\n\r\n%s" % (status, len(answer), answer))
 
+class Front(HttpMock):
+    request_class = Relayed
+    stop = HttpMock.close
 
-class Front(http.server.ThreadingHTTPServer):
-    request_queue_size = 128
-
-    def __init__(self, emulator_port, port=0):
-        super().__init__(("127.0.0.1", port), Handler)
-        self.emulator_port, self.links, self.calls = emulator_port, set(), Counter()
-        self.hooks = {}  # by action: takes the request's body and a function that forwards one; returns status and body
+    def __init__(self, emulator_port, port=None, hooks=()):
+        self.emulator_port, self.calls = emulator_port, Counter()
+        self.hooks = dict(hooks)  # by action: takes the request's body and a function that forwards one; returns status and body
         self.violations = []  # exceptions of hooks
+        super().__init__(port=port, keep_alive=True)
 
     def start(self, tls=None):
-        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
         return self
 
-    def stop(self):
-        self.shutdown()
-        self.cut()
-        self.server_close()
-
-    def cut(self):
-        for link in list(self.links):
-            with contextlib.suppress(OSError):
-                link.shutdown(socket.SHUT_RDWR)
+    def answer(self, request):
+        target = request.headers.get("X-Amz-Target")
+        action = target.split(".")[1] if target else re.search(rb"Action=(\w+)", request.body)[1].decode()
+        self.calls[action] += 1
+        hook = self.hooks.get(action)
+        status, answer = hook(request.body, request.forward) if hook else request.forward(request.body)
+        return status, answer
 
     def handle_error(self, request, client_address):
         if not isinstance(sys.exception(), OSError | http.client.HTTPException):
@@ -127,7 +108,6 @@ def audited(file, ids, accepted):
 
 
 if __name__ == "__main__":
-    front = Front(int(sys.argv[3]), int(sys.argv[1]))
     with open(sys.argv[2] + "/audit", "ab", buffering=0) as audit, open(sys.argv[2] + "/ids", "a+b", buffering=0) as ids:
-        front.hooks = {"SendMessageBatch": audited(audit, ids, accepted_by_sqs), "PublishBatch": audited(audit, ids, accepted_by_sns)}
-        front.serve_forever()
+        hooks = {"SendMessageBatch": audited(audit, ids, accepted_by_sqs), "PublishBatch": audited(audit, ids, accepted_by_sns)}
+        Front(int(sys.argv[3]), int(sys.argv[1]), hooks).thread.join()

@@ -106,11 +106,7 @@ class Capture(unittest.TestCase):
         return engine
 
     def until(self, condition, what):
-        try:
-            return until(lambda: self.engine.ready() is not None and condition(), what)
-        except AssertionError:
-            print(self.engine.log()[-6000:])
-            raise
+        return until(lambda: self.engine.ready() is not None and condition(), what)
 
     def drom(self, *words):
         """A verb on the route file."""

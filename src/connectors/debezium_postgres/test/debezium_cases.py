@@ -54,12 +54,8 @@ class Topics:
         self.records += [record for record in self.reader.consume(10_000, 0.2) if not record.error()]
         return self.records
 
-    def await_end(self, sender):
-        try:
-            until(lambda: any(b"the end" in (record.value() or b"") for record in self.read()), "the last row")
-        except AssertionError:
-            print(sender.log()[-8000:])
-            raise
+    def await_end(self):
+        until(lambda: any(b"the end" in (record.value() or b"") for record in self.read()), "the last row")
 
 
 class BesideDebezium(Capture):
@@ -112,8 +108,8 @@ class BesideDebezium(Capture):
             # Debezium reads a table's key and defaults from the catalog of now, so it must not fall behind a migration.
             time.sleep(1)
             self.assertEqual(debezium.log().partition("Task threw")[2][:4000], "")
-        for reader, node in zip(readers, (debezium, self.engine), strict=True):
-            reader.await_end(node)
+        for reader in readers:
+            reader.await_end()
         while sum(len(reader.records) for reader in readers) < sum(len(reader.read()) for reader in readers):
             time.sleep(1)
         found = [collections.defaultdict(list), collections.defaultdict(list)]

@@ -6,8 +6,8 @@ server_packages() { echo python3-venv openssl; }
 server_start() {
   local dir=$1 here=$src/connectors/grpc/test python port
   python=$("$src/../tests/support/python_env.sh" "$here/requirements.txt") || return 1
-  # Below the range of free_port: an engine's port must stay free while it is dead.
-  port=$((10000 + $$ % 1000 * 10))
+  # The gateway's port ends in 0, and the engines get the next three of this range.
+  until port=$(free_port) || return 1; ((port % 10 == 0)); do :; done
   keep_running "$dir" root "$python" -B "$here/gateway.py" "$port" "$dir/record" >"$dir/log" 2>&1 &
   wait_until 60 grep -q listening "$dir/log" || return 1
   export DROM_TEST_GRPC=$port DROM_TEST_GRPC_PID=$dir/pid DROM_TEST_GRPC_RECORD=$dir/record

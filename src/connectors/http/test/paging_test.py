@@ -1,17 +1,17 @@
 """Paged lists of a small API. Argument: the program `drom`."""
 
-import http.server
 import json
 import re
 import sqlite3
 import subprocess
 import sys
 import threading
-from contextlib import closing, suppress
+from contextlib import closing
 from pathlib import Path
 from urllib.parse import parse_qsl, urlsplit
 
 from amqp_peer.case import PeerCase, body, main, route, throw, trying, when
+from http_mock import HttpMock
 from seams import BEANS, saga, transacted
 from service import PATIENCE_S
 
@@ -22,33 +22,19 @@ SIZE = body("${exchangeProperty.CamelSplitSize}")
 JSON = {"marshal": {"json": {}}}
 
 
-class Api(http.server.BaseHTTPRequestHandler):
-    """`server.answer(query)` gives a page, or a status, a page and headers."""
+class Api(HttpMock):
+    """`page_of(query)` gives a page, or a status, a page and headers."""
 
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
+    def __init__(self, page_of):
+        self.page_of, self.seen = page_of, []
+        super().__init__(keep_alive=True)
+        self.url += "/list"
 
-    def do_GET(self):
-        sent = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.server.seen.append((self.path, self.headers, sent))
-        answer = self.server.answer(dict(parse_qsl(urlsplit(self.path).query)))
+    def answer(self, request):
+        self.seen.append((request.path, request.headers, request.body))
+        answer = self.page_of(dict(parse_qsl(urlsplit(request.path).query)))
         status, page, headers = answer if isinstance(answer, tuple) else (200, answer, {})
-        content = page if isinstance(page, bytes) else json.dumps(page).encode()
-        self.send_response(status)
-        for name, value in {"Content-Length": len(content), "Content-Type": "application/json", **headers}.items():
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(content)
-
-    def handle(self):
-        with suppress(ConnectionError):  # the tests kill the client
-            super().handle()
-
-    def do_POST(self):
-        self.do_GET()
-
-    def log_message(self, *_):
-        pass
+        return status, page if isinstance(page, bytes) else json.dumps(page), {"Content-Type": "application/json", **headers}
 
 
 def by_cursor(query):
@@ -66,12 +52,7 @@ def beans(**pagings):
 
 class Paging(PeerCase):
     def api(self, answer):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Api)
-        server.answer, server.seen, server.url = answer, [], f"http://127.0.0.1:{server.server_port}/list"
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        return server
+        return self.enterContext(Api(answer))
 
     def ask(self, path):
         return self.post("/" + path)[1]

@@ -6,11 +6,11 @@ import os
 import random
 import sqlite3
 import sys
-import time
 import unittest
 
 from batch_events import BatchEvents
 from kafka_topics import make_topic
+from rig import until
 from service import Service, data_folder
 
 PROGRAM = ""
@@ -62,13 +62,7 @@ class KafkaEnrich(WithKafka):
         return [json.loads(row["document"]) for row in json.loads(body)]
 
     def wait_for(self, count):
-        deadline = time.monotonic() + 60
-        while time.monotonic() < deadline:
-            found = self.enriched()
-            if len(found) >= count:
-                return found
-            time.sleep(0.05)
-        raise AssertionError(f"{len(self.enriched())} of {count}: " + self.service.log())
+        return until(lambda: len(found := self.enriched()) >= count and found, f"{count} enriched orders", 0.05)
 
     def test_every_order_is_enriched_once_although_the_process_is_killed(self):
         for number in range(10):

@@ -3,6 +3,7 @@
 import unittest
 
 from nats_support import PATIENCE_S, ROOT, Case, Nats, core, fails, route, served, source, stream, wait
+from rig import slowed
 from seams import BEANS, Got, check_seams, saga, transacted
 
 OUT = {"to": stream("out")}
@@ -30,8 +31,8 @@ class Streams(Case):
 
     def test_the_quickstarts_orders_ship_once_through_kills(self):
         text = (ROOT / "examples/quickstart/orders.yaml").read_text().replace("to: direct:shipping", "to: " + stream("in"))
-        text = text.replace("uri: direct:shipping", "uri: " + source(ackWait="500ms"))
-        text = text.replace("uri: outbox:orders", "uri: outbox:orders?lease=500ms")
+        text = text.replace("uri: direct:shipping", "uri: " + source(ackWait=slowed(500)))
+        text = text.replace("uri: outbox:orders", "uri: outbox:orders?lease=" + slowed(500))
         orders = self.write(text.replace("outbox.eventId", "eventId").replace("outbox.key", "nats.messageKey"))
         for _ in range(3):
             drom = self.start(files=[orders], data=orders.parent)

@@ -7,13 +7,12 @@ import json
 import os
 import pathlib
 import shutil
-import socket
 import subprocess
 import sys
 import threading
-import time
 import unittest
 
+from rig import Process, until_equal
 from service import PATIENCE_S, Service, data_folder, free_port
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -51,13 +50,14 @@ class Nats:
     def __init__(self, case, settings=None):
         self.case, self.port, self.client = case, free_port(), None
         self.address, self.folder = f"127.0.0.1:{self.port}", case.new_folder()
+        self.server = Process(["setpriv", "--pdeathsig", "KILL", SERVER, "-c", self.folder / "conf"], self.folder / "log")
         case.addCleanup(self.kill)
         self.start(settings)
 
     def start(self, settings=None):
         (self.folder / "conf").write_text(f'listen: "{self.address}"\n' + (settings or f'jetstream {{store_dir: "{self.folder}"}}'))
-        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", SERVER, "-c", self.folder / "conf"], stderr=subprocess.DEVNULL)
-        self.case.until(lambda: socket.create_connection(("127.0.0.1", self.port)).close(), None)
+        (self.folder / "log").write_text("")
+        self.server.start().until_match("Server is ready")
         if not settings:
             self.client = wait(nats.connect("nats://" + self.address, allow_reconnect=False, error_cb=ignore, connect_timeout=PATIENCE_S))
 
@@ -65,8 +65,7 @@ class Nats:
         if self.client:
             wait(self.client.close())
         self.client = None
-        self.process.kill()
-        self.process.wait()
+        self.server.kill()
 
     def request(self, subject, body="", headers=None):
         return wait(self.client.request(subject, body.encode(), PATIENCE_S / 2, headers=headers))
@@ -146,7 +145,7 @@ class Case(unittest.TestCase):
 
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(data_folder()))
-        self.numbers, self.programs = itertools.count(), []
+        self.numbers = itertools.count()
 
     def new_folder(self):
         folder = self.folder / str(next(self.numbers))
@@ -165,7 +164,6 @@ class Case(unittest.TestCase):
             data or file.parent,
         )
         self.addCleanup(drom.kill)
-        self.programs.append(drom)
         return drom
 
     def command(self, verb, *items):
@@ -179,17 +177,7 @@ class Case(unittest.TestCase):
         return done.stdout + done.stderr
 
     def until(self, look, expected=True):
-        deadline = time.monotonic() + PATIENCE_S
-        while True:
-            try:
-                found = look()
-            except (OSError, KeyError, nats.errors.Error) as error:
-                found = error
-            if found == expected:
-                return
-            if time.monotonic() > deadline:
-                self.assertEqual(found, expected, "\n".join(drom.log()[-2000:] for drom in self.programs))
-            time.sleep(0.03)
+        until_equal(look, expected, (OSError, KeyError, nats.errors.Error), 0.03)
 
     def until_logged(self, drom, text):
         self.until(lambda: text in drom.log())

@@ -13,6 +13,9 @@ from topology import Chain, Link, Node, repeating, require, until
 
 STREAM = {"name": "orders", "num_replicas": 3, "retention": "workqueue", "discard": "new", "duplicate_window": 3 * 10**9}
 CONSUMER = "CONSUMER.INFO.orders.g"
+# In 2.10.27 the goroutine that sends Raft's messages can read the system account before it is set (server/sendq.go).
+# Such a node stays mute until it ends. On one thread the goroutine starts late enough.
+ONE_THREAD = {"GOMAXPROCS": "1"}
 
 
 class Cluster:
@@ -29,7 +32,7 @@ class Cluster:
             cluster = {"name": "c", "listen": f"127.0.0.1:{routes[i]}", "advertise": f"127.0.0.1:{advertised.port}", "routes": peers}
             settings = {"server_name": f"n{i}", "listen": f"127.0.0.1:{self.ports[i]}", "jetstream": {"store_dir": f"{folder}/n{i}"}}
             pathlib.Path(f"{folder}/n{i}.conf").write_text(json.dumps({**settings, "cluster": cluster}, indent=1))
-            self.nodes.append(Node([program, "-c", f"{folder}/n{i}.conf"], f"{folder}/n{i}.log").start())
+            self.nodes.append(Node([program, "-c", f"{folder}/n{i}.conf"], f"{folder}/n{i}.log", ONE_THREAD).start())
 
     def ask(self, operation, request=None, at=0):
         """Empty after an error or without an answer."""

@@ -1,5 +1,4 @@
 """Idempotency-Key on platform-http and rest, with two processes on each database. Argument: the program `drom`."""
-import http.server
 import json
 import os
 import queue
@@ -14,6 +13,8 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import sqlserver
+from http_mock import HttpMock
+from rig import slowed
 from service import PATIENCE_S, Service, data_folder
 
 PROGRAM = ""
@@ -50,16 +51,15 @@ ROUTES = """
 """
 
 
-class Gate(http.server.BaseHTTPRequestHandler):
+class Gate(HttpMock):
     """A service behind ours, which answers when the test lets it."""
     calls = queue.Queue()
 
-    def do_POST(self):
-        self.rfile.read(int(self.headers["Content-Length"]))
+    def answer(self, request):
         opened = threading.Event()
-        self.calls.put((self.headers.get_all("Idempotency-Key"), opened))
+        self.calls.put((request.headers.get_all("Idempotency-Key"), opened))
         opened.wait(PATIENCE_S)
-        self.wfile.write(f"HTTP/1.1 {self.headers.get('X-Behind', 200)} X\r\nConnection: close\r\n\r\n".encode())
+        return int(request.headers.get("X-Behind", 200))
 
 
 class Sqlite(unittest.TestCase):
@@ -73,9 +73,7 @@ class Sqlite(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = cls.enterClassContext(data_folder())
         kind, source = cls.database("keys_" + uuid.uuid4().hex)
-        gate = cls.enterClassContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Gate))
-        threading.Thread(target=gate.serve_forever, args=[0.05], daemon=True).start()
-        cls.addClassCleanup(gate.shutdown)
+        gate = cls.enterClassContext(Gate())
         cls.routes = Path(cls.folder, "routes.yaml")
         text = cls.text.replace("TYPE", kind).replace("GATE", f"http://127.0.0.1:{gate.server_port}/")
         cls.routes.write_text(text.replace("SOURCE", source))
@@ -175,7 +173,7 @@ class Sqlite(unittest.TestCase):
         self.assert_replay(first.result(), self.post(self.b))
 
     def test_a_crash_leaves_no_effect_and_frees_the_key(self):
-        doomed = self.node("-D", "lease=200ms")
+        doomed = self.node("-D", "lease=" + slowed(200))
         self.held(doomed, "after")
         doomed.kill()
         self.b.until(lambda: self.post(self.b)[0] == 201, "the lease ends")
@@ -231,7 +229,7 @@ class Postgres(Sqlite):
 
     def test_a_frozen_process_that_has_lost_its_key_commits_nothing(self):
         """Not on SQLite, where a process that freezes during a renewal locks the whole file."""
-        frozen = self.node("-D", "lease=200ms")
+        frozen = self.node("-D", "lease=" + slowed(200))
         late, gate = self.held(frozen, "before")
         frozen.process.send_signal(signal.SIGSTOP)
         self.b.until(lambda: self.post(self.b)[0] == 201, "the lease ends")

@@ -1,7 +1,6 @@
 """Logins of platform-http and rest, with tokens and key sets that PyJWT has made."""
 import base64
 import hmac
-import http.server
 import json
 import os
 import ssl
@@ -16,6 +15,7 @@ from pathlib import Path
 import jwt
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, rsa
+from http_mock import HttpMock
 from service import PATIENCE_S, Service, data_folder
 
 PROGRAM = os.environ["DROM_PROGRAM"]
@@ -249,34 +249,23 @@ class FixedKeys(unittest.TestCase):
         self.refused("/stripe", stripe(now - 900), "time", "x")
 
 
-class Provider(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        state = self.server
-        if self.path == "/keys":
-            state.fetches += 1
-            state.answers.wait(PATIENCE_S)
-        found = {"keys": state.keys} if self.path == "/keys" else {"issuer": state.url + "/", "jwks_uri": state.url + "/keys"}
-        body = json.dumps(found).encode()
-        self.send_response(state.status)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+class Provider(HttpMock):
+    def __init__(self, keys, tls):
+        self.keys, self.status, self.fetches, self.answers = keys, 200, 0, threading.Event()
+        self.answers.set()
+        super().__init__(tls=tls)
 
-    def log_message(self, *_):
-        pass
+    def answer(self, request):
+        if request.path != "/keys":
+            return self.status, {"issuer": self.url + "/", "jwks_uri": self.url + "/keys"}
+        self.fetches += 1
+        self.answers.wait(PATIENCE_S)
+        return self.status, {"keys": self.keys}
 
 
 class FetchedKeys(unittest.TestCase):
     def start(self, options, keys=None, tls=None):
-        self.provider = provider = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Provider))
-        provider.url, provider.status, provider.fetches = f"http{'s' if tls else ''}://127.0.0.1:{provider.server_port}", 200, 0
-        if tls:
-            provider.socket = tls.wrap_socket(provider.socket, server_side=True)
-        provider.keys, provider.answers = keys or [jwk(RSA, "one")], threading.Event()
-        provider.answers.set()
-        provider.handle_error = lambda *_: None
-        threading.Thread(target=provider.serve_forever, args=[0.01], daemon=True).start()
-        self.addCleanup(provider.shutdown)
+        self.provider = provider = self.enterContext(Provider(keys or [jwk(RSA, "one")], tls))
         self.addCleanup(provider.answers.set)
         self.node = start(self.addCleanup, self.enterContext(data_folder()), f"""
 - beans:

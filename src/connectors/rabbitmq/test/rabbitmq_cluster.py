@@ -4,8 +4,8 @@ import secrets
 import subprocess
 from pathlib import Path
 
-from service import free_port
-from topology import PATIENCE_S, Node, listens, require, until
+from service import free_port, listens
+from topology import PATIENCE_S, Node, require, until
 
 NODES = range(3)
 ERLANG = "+S 1 +sbwt none +sbwtdcpu none +sbwtdio none -kernel inet_dist_use_interface {127,0,0,1}"

@@ -7,7 +7,6 @@ import pathlib
 import random
 import sqlite3
 import sys
-import time
 import unittest
 import urllib.error
 import urllib.parse
@@ -16,7 +15,8 @@ from unittest import mock
 
 from batch_events import BatchEvents
 from doctor import doctor, reading, sending
-from service import PATIENCE_S, Service, data_folder, free_port
+from rig import slowed, until
+from service import Service, data_folder, free_port
 
 PROGRAM = ""
 EXAMPLE = os.path.join(os.path.dirname(__file__), "../../../../examples/rabbitmq_orders/orders.yaml")
@@ -76,16 +76,6 @@ class Broker:
     def take(self, queue, count=100):
         return self.call("POST", f"/queues/%2F/{queue}/get",
                          {"count": count, "ackmode": "ack_requeue_false", "encoding": "auto"})
-
-
-def until(ready, what):
-    deadline = time.monotonic() + PATIENCE_S
-    while time.monotonic() < deadline:
-        got = ready()
-        if got:
-            return got
-        time.sleep(0.05)
-    raise AssertionError("not within a minute: " + what)
 
 
 class RabbitMq(BatchEvents, unittest.TestCase):
@@ -170,6 +160,16 @@ class RabbitMq(BatchEvents, unittest.TestCase):
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
 
+    def until_not_ready(self, *reasons):
+        """Another reason can come first, such as the connection that has just ended."""
+        seen = []
+
+        def is_told():
+            seen[:] = status, text = self.ready()
+            return status != 200 and all(reason in text for reason in reasons)
+
+        until(is_told, lambda: f"not ready because of {reasons}; last {seen}")
+
     def test_a_route_passes_headers_on_and_not_the_notes_of_their_types(self):
         for name in "in", "out":
             self.broker.queue(self.name + name)
@@ -203,7 +203,7 @@ class RabbitMq(BatchEvents, unittest.TestCase):
     def test_c32_what_comes_again_after_a_lost_connection_has_its_effect_once(self):
         self.broker.queue(self.name)
         self.addCleanup(self.broker.remove, self.name)
-        service = self.start_routes(C32)
+        service = self.start_routes(C32.replace("WORK", slowed(1000)))
         for number in range(10):
             self.broker.publish(self.name, f"m{number}", {"message_id": f"m{number}"})
         db = sqlite3.connect(os.path.join(self.folder.name, "shop.db"), timeout=30)
@@ -224,8 +224,7 @@ class RabbitMq(BatchEvents, unittest.TestCase):
         service = self.start_routes(C33)
         until(lambda: self.ready()[0] == 200, "ready")
         self.broker.remove(self.name)
-        status, text = until(lambda: self.ready() if self.ready()[0] != 200 else None, "the route is degraded")
-        self.assertIn("rabbitmq", text, service.log())
+        self.until_not_ready("rabbitmq")
         self.broker.queue(self.name)
         self.broker.publish(self.name, "m1")
         until(lambda: os.path.isdir(out) and os.listdir(out), "m1 is handled")
@@ -240,7 +239,7 @@ class RabbitMq(BatchEvents, unittest.TestCase):
         service = self.start_routes(C46)
         self.broker.publish(self.name, "m1")
         until(lambda: service.log().count("404") >= 2, "the dead letter could not be sent, twice")
-        self.assertGreaterEqual(self.metric("drom_route_deadletter_failed_total"), 1)
+        until(lambda: self.metric("drom_route_deadletter_failed_total") >= 1, "the failure is counted")
         self.broker.queue(dead)
         self.broker.exchange(dead)
         self.addCleanup(self.broker.remove_exchange, dead)
@@ -294,9 +293,7 @@ class RabbitMq(BatchEvents, unittest.TestCase):
         events = [(f"k{i % 50}", f"{i}") for i in range(500)]
         with db:
             db.executemany("INSERT INTO outbox_ev (key, payload) VALUES (?, ?)", events)
-        status, text = until(lambda: self.ready() if self.ready()[0] != 200 else None, "the relay is not ready")
-        self.assertIn("the target refuses everything", text, service.log())
-        self.assertIn("403", text)
+        self.until_not_ready("the target refuses everything", "403")
         self.assertEqual(db.execute(states).fetchall(), [("due", 500), ("sent", 1)])
         self.assertIn("403", db.execute("SELECT max(last_error) FROM outbox_ev").fetchone()[0])
         # Nor does it keep the program from starting.
@@ -416,7 +413,8 @@ C32 = DATABASE + """
                   idempotentRepository: inbox
                   steps:
                     - to: "sql:INSERT INTO orders (item) VALUES (:#${body})"
-        - delay: { constant: 1000 }
+        # The first deliveries must last until the management lists the consumer.
+        - filter: { simple: "${header[rabbitmq.redelivered]} != true", steps: [delay: { constant: WORK }] }
 """
 C30 = DATABASE + """
 - route:

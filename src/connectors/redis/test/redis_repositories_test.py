@@ -3,6 +3,7 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 
 from redis_support import GATE, OUT, Case, Redis, bean, fails, main, served
+from rig import slowed
 
 
 def once(*steps):
@@ -11,7 +12,7 @@ def once(*steps):
 
 class Idempotent(Case):
     SEEN = bean("seen", "#class:org.apache.camel.component.redis.processor.idempotent.SpringRedisIdempotentRepository",
-                lease="400ms", expiry=9000)
+                lease=slowed(400), expiry=9000)
 
     def test_only_a_success_keeps_its_key(self):
         self.redis("SADD", "seen", "of-camel")
@@ -37,11 +38,11 @@ class Idempotent(Case):
 
 
 class Groups(Case):
-    def node(self, *steps, lease="300ms", **completion):
+    def node(self, *steps, lease=None, **completion):
         group = {"correlationExpression": {"header": "key"}, "aggregationStrategy": "joined",
                  "aggregationRepository": "groups", "steps": steps, **completion}
         return self.start(bean("joined", "drom.joinedText", delimiter=","), served("add", {"aggregate": group}),
-                          bean("groups", "drom.redisAggregationRepository", lease=lease, recoveryInterval=10))
+                          bean("groups", "drom.redisAggregationRepository", lease=lease or slowed(300), recoveryInterval=10))
 
     def test_a_template_does_not_replace_the_endpoint_of_the_repository(self):
         own = Redis(self)

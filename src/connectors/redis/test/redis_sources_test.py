@@ -1,31 +1,15 @@
 """Streams, lists and channels. Argument: the program `drom`."""
-import http.server
 import json
 import pathlib
 import socket
-import threading
 
+from http_mock import HttpMock
 from redis_support import GATE, OUT, Case, Redis, bean, fails, main, pairs, route, served, to, uri
+from rig import SLOWDOWN, slowed
 from seams import Got, check_seams
 
 QUICKSTART = pathlib.Path(__file__).resolve().parents[4] / "examples/quickstart/orders.yaml"
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
-
-
-class Target(http.server.BaseHTTPRequestHandler):
-    """Answers with the status that `server.status` gives for the body."""
-
-    def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
-        self.server.calls.append(body)
-        self.send_response(self.server.status(body))
-        if self.server.retry_after:
-            self.send_header("Retry-After", self.server.retry_after)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def log_message(self, *_):
-        pass
 
 
 class Queue:
@@ -45,11 +29,12 @@ class Queue:
         self.until(self.unacknowledged, 0)
 
     def target(self, status, retry_after=""):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Target)
+        def answer(request):
+            server.calls.append(body := request.body.decode())
+            return server.status(body), "", {"Retry-After": server.retry_after} if server.retry_after else {}
+
+        server = self.enterContext(HttpMock(answer))
         server.calls, server.status, server.retry_after = [], status, retry_after
-        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
         return server, {"to": {"uri": f"http://127.0.0.1:{server.server_port}/in", "variableReceive": "ignored"}}
 
     def test_an_outage_costs_no_delivery_also_through_kills(self):
@@ -120,13 +105,13 @@ class Queue:
 
     def test_a_live_consumer_renews_and_a_dead_one_is_taken_over(self):
         self.add(*"abc")
-        first = self.start(route(self.source(consumerName="one", claimIdle="400ms"), *GATE, OUT))
+        first = self.start(route(self.source(consumerName="one", claimIdle=slowed(400)), *GATE, OUT))
         self.until(self.unacknowledged, 3)
         self.until(lambda: first.metric("drom_source_lag"), [3])
         renewed = self.renewed_at()
-        self.until(lambda: self.renewed_at() > renewed + 500)
+        self.until(lambda: self.renewed_at() > renewed + 500 * SLOWDOWN)
         first.kill()
-        second = self.start(route(self.source(consumerName="two", claimIdle="400ms"), OUT))
+        second = self.start(route(self.source(consumerName="two", claimIdle=slowed(400)), OUT))
         self.until_list("out", "abc")
         self.until(lambda: second.metric("drom_redis_claimed_total"), [3])
         self.until(lambda: second.metric("drom_source_lag"), [0])
@@ -275,7 +260,7 @@ class Streams(Queue, Case):
     def test_the_quickstarts_orders_ship_once_through_kills(self):
         text = QUICKSTART.read_text().replace("to: direct:shipping", "to: " + uri("XADD", key="in"))
         text = text.replace("uri: direct:shipping", "uri: " + self.source())
-        text = text.replace("uri: outbox:orders", "uri: outbox:orders?lease=500ms")
+        text = text.replace("uri: outbox:orders", "uri: outbox:orders?lease=" + slowed(500))
         orders = self.write(text.replace("outbox.eventId", "eventId").replace("outbox.key", "redis.messageKey"))
         for _ in range(3):
             drom = self.start(files=[orders], data=orders.parent)
@@ -306,7 +291,7 @@ class Streams(Queue, Case):
             self.redis("XREADGROUP", "GROUP", "g", name, "COUNT", 1, "STREAMS", "in", ">")
         self.redis("XTRIM", "in", "MINID", ids[2])
         self.redis("XDEL", "in", *self.add("never read"))
-        drom = self.start(route(self.source(consumerName="me", claimIdle="100ms"),
+        drom = self.start(route(self.source(consumerName="me", claimIdle=slowed(100)),
                                 to("RPUSH", key="out", value="${body}${header[redis.deliveryCount]}")))
         self.until_list("out", ["c2"])
         self.until(self.unacknowledged, 0)
@@ -326,7 +311,7 @@ class Streams(Queue, Case):
         self.redis("XADD", "in", "*", *range(9000))
         self.leave_pending("gone", 3)
         self.add("b", key="k")
-        self.start(route(self.source(maxReplySize="100KB", claimIdle="400ms"), OUT))
+        self.start(route(self.source(maxReplySize="100KB", claimIdle=slowed(400)), OUT))
         self.until_list("out", "ab")
         self.until(self.unacknowledged, 0)
         long, wide = self.redis.entries("in:dead")
@@ -338,7 +323,7 @@ class Streams(Queue, Case):
         self.redis("XACK", "in", "g", self.redis("XRANGE", "in", "-", "+")[0][0])
         self.add(*"bcdef")
         self.redis("XTRIM", "in", "MAXLEN", 2)
-        drom = self.start(route(self.source(trim="true", claimIdle="400ms"), OUT))
+        drom = self.start(route(self.source(trim="true", claimIdle=slowed(400)), OUT))
         for text in "gh":
             self.until(lambda: self.redis("XLEN", "in"), 0)
             self.add(text)
@@ -348,7 +333,7 @@ class Streams(Queue, Case):
 
     def test_a_replica_that_takes_over_reports_only_what_it_loses(self):
         replica = Redis(self, f"replicaof 127.0.0.1 {self.redis.port}")
-        routes = route(self.source(trim="true", claimIdle="400ms"), OUT)
+        routes = route(self.source(trim="true", claimIdle=slowed(400)), OUT)
         first = self.start(routes)
         self.until(lambda: len(replica("XINFO", "GROUPS", "in")), 1)
         self.add(*"abc")
@@ -383,7 +368,7 @@ class Streams(Queue, Case):
         ids = self.add(*"abcd")
         self.redis("XGROUP", "CREATE", "in", "slow", ids[0])
         self.redis("XREADGROUP", "GROUP", "slow", "x", "COUNT", 1, "STREAMS", "in", ">")
-        self.start(route(self.source(trim="true", claimIdle="200ms"), OUT))
+        self.start(route(self.source(trim="true", claimIdle=slowed(200)), OUT))
         self.until_list("out", "abcd")
         self.until(lambda: self.redis("XLEN", "in"), 3)
         self.redis("XACK", "in", "slow", ids[1])
@@ -401,7 +386,7 @@ class Streams(Queue, Case):
         self.until(lambda: "the group was gone" in drom.log())
 
     def test_an_entry_whose_reply_was_lost_is_read_again(self):
-        self.start(route(self.source(consumerName="me", claimIdle="100ms"), OUT))
+        self.start(route(self.source(consumerName="me", claimIdle=slowed(100)), OUT))
         self.until(self.unacknowledged, 0)
         self.redis("XADD", "new", "*", "body", "a")
         self.redis("XGROUP", "CREATE", "new", "g", 0)

@@ -9,9 +9,9 @@ import shutil
 import socket
 import subprocess
 import sys
-import time
 import unittest
 
+from rig import Process, until_equal
 from service import PATIENCE_S, Service, data_folder, free_port
 
 PROGRAM = os.path.abspath(sys.argv[1])
@@ -47,7 +47,7 @@ def pairs(words):
     return dict(zip(words[::2], words[1::2], strict=True))
 
 
-class Redis:
+class Redis(Process):
     """A server of one test. Calling it runs a command."""
 
     def __init__(self, case, *settings, sentinel=False):
@@ -56,17 +56,13 @@ class Redis:
         self.folder = folder = case.new_folder()
         lines = ["bind 127.0.0.1", f"port {self.port}", f"dir {folder}", 'save ""', "repl-diskless-sync-delay 0"]
         (folder / "conf").write_text("\n".join([*lines, *settings]))
-        self.command = ["setpriv", "--pdeathsig", "KILL", SERVER, folder / "conf", *["--sentinel"] * sentinel]
+        super().__init__(["setpriv", "--pdeathsig", "KILL", SERVER, folder / "conf", *["--sentinel"] * sentinel], folder / "log")
         case.addCleanup(self.kill)
         self.start()
 
     def start(self):
-        self.process = subprocess.Popen(self.command, stdout=subprocess.DEVNULL)
+        super().start()
         self.case.until(lambda: self("PING"), "PONG")
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
 
     def __call__(self, *words):
         words = [word if isinstance(word, bytes) else str(word).encode() for word in words]
@@ -134,7 +130,7 @@ class Case(unittest.TestCase):
 
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(data_folder()))
-        self.numbers, self.programs = itertools.count(), []
+        self.numbers = itertools.count()
         self.redis = Redis(self)
 
     def new_folder(self):
@@ -153,7 +149,6 @@ class Case(unittest.TestCase):
         drom = Drom([PROGRAM, "run", file, *files, "-D", "drom.http.port={{port}}", "--management-port", "0"],
                     data or file.parent)
         self.addCleanup(drom.kill)
-        self.programs.append(drom)
         return drom
 
     def drom(self, *arguments):
@@ -161,17 +156,7 @@ class Case(unittest.TestCase):
         return done.returncode, done.stdout + done.stderr
 
     def until(self, look, expected=True):
-        deadline = time.monotonic() + PATIENCE_S
-        while True:
-            try:
-                found = look()
-            except (OSError, Refused, IndexError) as error:
-                found = error
-            if found == expected:
-                return
-            if time.monotonic() > deadline:
-                self.assertEqual(found, expected, "\n".join(drom.log()[-2000:] for drom in self.programs))
-            time.sleep(0.02)
+        until_equal(look, expected, (OSError, Refused, IndexError))
 
     def until_list(self, key, expected):
         self.until(lambda: self.redis.list(key), list(expected))

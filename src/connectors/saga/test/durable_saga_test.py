@@ -13,6 +13,7 @@ import urllib.error
 import urllib.request
 
 import sqlserver
+from rig import slowed
 from saga_rig import Database, Target, until
 from saga_routes import BLOCKS, ROUTES, SIGNAL, WAIT, WRONG, A, B, C
 from service import Service, data_folder, free_port
@@ -88,7 +89,7 @@ class Sqlite(unittest.TestCase):
         until(lambda: not self.hang, node.log)
 
     def test_a_killed_saga_goes_on_with_the_same_key_and_input(self):
-        node = self.node(A, B, C, settings="lease: 500ms")
+        node = self.node(A, B, C, settings=f"lease: {slowed(500)}")
         self.stuck_in("b", node)
         node.kill()
         node = self.node(A, B, C)
@@ -103,11 +104,11 @@ class Sqlite(unittest.TestCase):
     def test_a_node_that_was_taken_for_dead_commits_nothing(self):
         if self.store == "sqlite":
             self.skipTest("a frozen writer can hold the lock of the file")
-        old = self.node(A, B, settings="lease: 500ms")
+        old = self.node(A, B, settings=f"lease: {slowed(500)}")
         self.stuck_in("a", old)
         old.process.send_signal(signal.SIGSTOP)
         management = self.management
-        self.node(A, B, settings="lease: 500ms")
+        self.node(A, B, settings=f"lease: {slowed(500)}")
         self.reaches("completed")
         self.release.set()
         old.process.send_signal(signal.SIGCONT)
@@ -141,7 +142,7 @@ class Sqlite(unittest.TestCase):
         def began(body):
             return sum(call["body"] == body for _, call in self.calls)
 
-        settings = "lease: 300ms"
+        settings = f"lease: {slowed(300)}"
         node = self.node(A, B, settings=settings)
         self.hang_always = {"killer", "neighbour"}
         for key in ("killer", "neighbour"):
@@ -194,7 +195,7 @@ class Sqlite(unittest.TestCase):
         self.assertEqual(self.paths(), "rent book")
 
     def test_the_sagas_of_a_renamed_bean_are_reported_and_can_be_finished(self):
-        old = self.node(WAIT, A, more=SIGNAL, settings="lease: 500ms")
+        old = self.node(WAIT, A, more=SIGNAL, settings=f"lease: {slowed(500)}")
         self.post(old, "/start?n=1")
         old.kill()
         rename = ("name: sagas", "name: renamed")
@@ -204,12 +205,12 @@ class Sqlite(unittest.TestCase):
         self.reaches("completed")
 
     def test_a_stop_in_the_middle_of_a_call_is_no_crash(self):
-        node = self.node(A, settings="lease: 300ms", flags=("--shutdown-timeout", "0"))
+        node = self.node(A, settings=f"lease: {slowed(300)}", flags=("--shutdown-timeout", "0"))
         self.hang_always = {"x"}
         self.pool.submit(node.request, "POST", "/start?n=1", "x", {"Content-Type": "text/plain"})
         until(lambda: self.calls, node.log)
         node.terminate()
-        node = self.node(A, settings="lease: 300ms")
+        node = self.node(A, settings=f"lease: {slowed(300)}")
         until(lambda: len(self.calls) == 2, node.log)
         self.assertEqual(self.db.rows("SELECT doubt FROM drom_saga_step JOIN drom_saga ON id = saga_id"), [["1"]])
 
@@ -238,7 +239,7 @@ class Sqlite(unittest.TestCase):
         self.assertEqual(self.db.count("drom_saga"), len(good))
 
     def test_an_operator_retries_compensates_and_abandons(self):
-        node = self.node(A, B, WAIT, settings="lease: 600ms")
+        node = self.node(A, B, WAIT, settings=f"lease: {slowed(600)}")
         self.answers["unb"] = 500
         for key in "12":
             self.assertEqual(self.post(node, "/start?n=" + key), "waiting")
@@ -262,7 +263,7 @@ class Sqlite(unittest.TestCase):
         self.assertEqual(self.cli("status", "--watch", "0.1", "--times", "2").count("abandoned"), 2)
 
     def test_an_operator_sees_the_answer_and_edits_a_saga_that_retries(self):
-        node = self.node(A, WAIT, B, settings="lease: 600ms", rename=("maxRetryAttempts: 2", "maxRetryAttempts: 1000"))
+        node = self.node(A, WAIT, B, settings=f"lease: {slowed(600)}", rename=("maxRetryAttempts: 2", "maxRetryAttempts: 1000"))
         self.post(node, "/start?n=1")
         self.answers |= {"b": 422, "una": 400}
         self.assertIn("has no open wait 'stop'", self.cli("signal", "order/1", "stop", code=3))
@@ -327,13 +328,13 @@ class Sqlite(unittest.TestCase):
     def test_branches_go_on_after_a_kill_with_their_keys_and_are_shown(self):
         steps = ("split: {tokenize: ',', parallelProcessing: true, steps: [" + A + "]}",
                  "sagaWait: {name: answer, event: [{name: stop}, {name: go, steps: [" + B + "]}]}")
-        node = self.node(*steps, more=SIGNAL, settings="lease: 500ms")
+        node = self.node(*steps, more=SIGNAL, settings=f"lease: {slowed(500)}")
         self.hang_always = {"y"}
         self.pool.submit(node.request, "POST", "/start?n=1", "x,y,z", {"Content-Type": "text/plain"})
         until(lambda: self.db.count("drom_saga_step WHERE step LIKE 'a_%' AND state = 'done'") >= 2 and len(self.calls) == 3, node.log)
         node.kill()
         self.hang_always, self.answers = set(), {"b": 500, "una": 500}
-        node = self.node(*steps, more=SIGNAL, settings="lease: 500ms")
+        node = self.node(*steps, more=SIGNAL, settings=f"lease: {slowed(500)}")
         self.reaches("waiting")
         self.post(node, "/signal?n=1", "m7")
         self.reaches("compensation_failed")
@@ -357,7 +358,7 @@ class Sqlite(unittest.TestCase):
             when = "{simple: '${exchangeProperty.SagaInput} " + condition + "', steps: [" + A + "]}"
             return "choice: {when: [" + when + "], otherwise: {steps: [" + B + "]}}"
 
-        settings = "lease: 300ms, retention: 1ms"
+        settings = f"lease: {slowed(300)}, retention: 1ms"
         self.db.rows("DELETE FROM drom_saga_definition")
         old = self.node(WAIT, choice("> 1000"), choice("> {{limit:1}}").replace("name: ", "name: x"),
                         more=SIGNAL, settings=settings)
@@ -376,7 +377,7 @@ class Sqlite(unittest.TestCase):
 
     def test_a_signal_that_a_crash_has_left_unnoticed_ends_its_wait(self):
         steps = ["multicast: {parallelProcessing: true, steps: [sagaWait: {name: go, count: 2}, sagaWait: {name: other}]}"]
-        node = self.node(*steps, more=SIGNAL, settings="lease: 300ms")
+        node = self.node(*steps, more=SIGNAL, settings=f"lease: {slowed(300)}")
         self.post(node, "/start?n=unseen")
         self.post(node, "/signal?n=unseen", "1")
         self.assertEqual(["unseen" in self.cli("list", "--step", step) for step in ("go", "other", "o")], [True, True, False])
@@ -387,7 +388,7 @@ class Sqlite(unittest.TestCase):
 
     def test_an_old_node_leaves_new_sagas_to_a_new_one(self):
         old = self.node(WAIT, more=SIGNAL)
-        new = self.node(WAIT, B, more=SIGNAL, settings="lease: 500ms")
+        new = self.node(WAIT, B, more=SIGNAL, settings=f"lease: {slowed(500)}")
         self.post(new, "/start?n=mixed")
         self.post(old, "/signal?n=mixed")
         self.reaches("completed")
@@ -413,7 +414,7 @@ class Sqlite(unittest.TestCase):
         self.assertEqual(self.paths(), "a una")
 
     def test_a_manual_block_survives_and_an_interrupted_one_is_compensated(self):
-        node = self.node(A, more=BLOCKS, settings="lease: 500ms")
+        node = self.node(A, more=BLOCKS, settings=f"lease: {slowed(500)}")
         saga = self.post(node, "/book", "kept")
         self.stuck_in("book", node, "/book", "cut")
         node.kill()
@@ -426,7 +427,7 @@ class Sqlite(unittest.TestCase):
         self.assertEqual([(path, call["x"]) for path, call in self.calls[2:]], [("cancel", "cut"), ("done", "kept")])
 
     def test_old_rows_are_purged_and_a_missing_table_is_not_ready(self):
-        node = self.node(WAIT, A, more=SIGNAL, settings="lease: 500ms, retention: 1ms, keepSignals: 1ms")
+        node = self.node(WAIT, A, more=SIGNAL, settings=f"lease: {slowed(500)}, retention: 1ms, keepSignals: 1ms")
         for path in ("/start?n=open", "/start?n=ends", "/signal?n=ends", "/signal?n=stray"):
             self.post(node, path)
         until(lambda: self.db.rows("SELECT correlation FROM drom_saga") == [["open"]], node.log)

@@ -13,20 +13,20 @@ import json
 import pathlib
 import random
 import signal
-import subprocess
 import sys
 import tempfile
 import threading
 import time
 import unittest
 
+from rig import SLOWDOWN, Process, poll, slowed
 from saga_rig import STORES, Database, Target, until
 
 ROUTES = """
 - beans:
     - BEAN
     - {name: inbox, type: drom.sqlIdempotentRepository}
-    - {name: sagas, type: drom.sqlSagaService, properties: {lease: 300ms, retryDelay: 20ms, maxRetryDelay: 100ms,
+    - {name: sagas, type: drom.sqlSagaService, properties: {lease: LEASE, retryDelay: 20ms, maxRetryDelay: 100ms,
                                                            maxRetryAttempts: 1000, maxRecoveries: 4}}
 - from:
     uri: timer:pull?delay=0&period=2
@@ -106,7 +106,7 @@ ROUTES = """
         - to: "{{target}}/a/do"
         - saga: {compensation: "{{target}}/b/undo"}
         - to: "{{target}}/b/do"
-"""
+""".replace("LEASE", slowed(300))
 # Faults in the routes. With --plant the campaign passes only if the checker objects.
 PLANTS = {
     "no-transaction": ("transacted: true, ", ""),
@@ -263,14 +263,12 @@ class Campaign:
         self.processes = {}
 
     def start(self, node, target):
-        with open(self.folder / f"{node}.log", "w") as log:
-            self.processes[node] = subprocess.Popen(
-                [self.options.drom, "run", self.folder / "routes.yaml", "-D", f"target={target.url}/{node}"],
-                stdout=log, stderr=log)
+        command = [self.options.drom, "run", self.folder / "routes.yaml", "-D", f"target={target.url}/{node}"]
+        self.processes[node] = Process(command, self.folder / f"{node}.log").start()
         return self.processes[node]
 
     def log(self, node):
-        return (self.folder / f"{node}.log").read_text()[-3000:]
+        return self.processes[node].log()[-3000:]
 
     def let_work(self, node, dice):
         """Returns shortly after a request of the node, so that the next fault hits work in flight."""
@@ -278,44 +276,41 @@ class Campaign:
         with world.changed:
             wanted = world.requests[node] + dice.randint(1, 10)
             worked = world.changed.wait_for(
-                lambda: world.requests[node] >= wanted or self.processes[node].poll() is not None, 90)
+                lambda: world.requests[node] >= wanted or not self.processes[node].running(), 90)
         assert worked, self.log(node)
         time.sleep(dice.choice([0, 0.001, 0.005]) * dice.random())
 
     def torment(self, index, target):
         node, dice = str(index), random.Random(f"{self.options.seed}/{index}")
         for kill in range(index, self.options.kills, 3):
-            process = self.start(node, target)
+            drom = self.start(node, target)
             self.let_work(node, dice)
             if kill % 50 == 7:
-                process.send_signal(signal.SIGSTOP)
-                time.sleep(0.8)
-                process.send_signal(signal.SIGCONT)
+                drom.process.send_signal(signal.SIGSTOP)
+                time.sleep(0.8 * SLOWDOWN)
+                drom.process.send_signal(signal.SIGCONT)
                 self.faults.append("freezes")
                 self.let_work(node, dice)
             if kill % 100 == 11 and self.database.store != "sqlite":
                 self.database.cut_connections()
                 self.faults.append("cuts")
                 self.let_work(node, dice)
-            process.kill()
-            assert process.wait() == -signal.SIGKILL, self.log(node)
+            assert drom.kill() == -signal.SIGKILL, self.log(node)
             self.faults.append("kills")
 
     def settle(self, target):
         self.world.stormy = False
         last = [self.start(node, target) for node in "ab"]
-        until(lambda: not self.world.jobs and all(self.world.requests[node] for node in "ab"), lambda: self.log("a"))
+        until(lambda: not self.world.jobs and all(self.world.requests[node] for node in "ab"), "all jobs are taken")
         # Waits as long as sagas end. The checker reports those that are left.
-        patience, left, deadline = 5 if self.options.plant else 60, -1, 0
-        while (now := self.database.count("drom_saga WHERE ended_at IS NULL")) > 0:
-            if now != left:
-                left, deadline = now, time.monotonic() + patience
-            if time.monotonic() > deadline:
-                break
-            time.sleep(0.2)
-        for node, process in zip("ab", last, strict=True):
-            process.terminate()
-            assert process.wait(90) == 0, self.log(node)
+        def unended():
+            return self.database.count("drom_saga WHERE ended_at IS NULL")
+
+        left = unended()
+        while left and poll(lambda left=left: unended() != left, 5 * SLOWDOWN if self.options.plant else 60, 0.2):
+            left = unended()
+        for node, drom in zip("ab", last, strict=True):
+            assert drom.stop(90) == 0, self.log(node)
 
     def run(self):
         routes = ROUTES.replace("BEAN", self.database.bean).replace(*PLANTS.get(self.options.plant, ("", "")))
@@ -329,7 +324,6 @@ class Campaign:
             finally:
                 for process in self.processes.values():
                     process.kill()
-                    process.wait()
         sagas = {row[0]: row[1:] for row in self.database.rows("SELECT id, name, correlation, status FROM drom_saga")}
         journal = {}
         for order, what in self.database.rows("SELECT n, what FROM journal"):

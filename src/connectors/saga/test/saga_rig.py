@@ -1,25 +1,18 @@
 """Databases and a called service for the tests of durable sagas."""
 import contextlib
+import functools
 import os
-import socketserver
 import sqlite3
 import subprocess
-import threading
-import time
 import unittest
 import uuid
 
+import rig
 import sqlserver
+from http_mock import HttpMock
 
 STORES = ("sqlite", "postgres", "mysql", "sqlserver")
-
-
-def until(condition, explain=str, seconds=90):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"never happened: {explain()}")
-        time.sleep(0.1)
+until = functools.partial(rig.until, pause=0.1, seconds=90)  # most conditions start a client
 
 
 class Database(contextlib.AbstractContextManager):
@@ -83,30 +76,12 @@ class Database(contextlib.AbstractContextManager):
                 self.rows("DO 0" + "".join(f"; KILL {session}" for [session] in found), False)
 
 
-class Handler(socketserver.StreamRequestHandler):
-    def handle(self):
-        with contextlib.suppress(OSError):  # the caller was killed
-            while first := self.rfile.readline().split():
-                headers = {}
-                while line := self.rfile.readline().decode().strip():
-                    name, _, value = line.partition(": ")
-                    headers[name.lower()] = value
-                headers["body"] = self.rfile.read(int(headers.get("content-length", 0))).decode()
-                status, body = self.server.answer(first[1].decode()[1:], headers)
-                self.wfile.write(f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
-
-
-class Target(socketserver.ThreadingTCPServer):
-    """An HTTP server. answer(path, headers) gives status and body."""
-    daemon_threads = True
-    request_queue_size = 512
+class Target(HttpMock):
+    """answer(path, headers) gives status and body. The names of the headers are in lower case, and "body" has the body."""
 
     def __init__(self, answer):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.answer = answer
-        self.url = f"http://127.0.0.1:{self.server_address[1]}"
-        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+        def ask(request):
+            headers = {name.lower(): value for name, value in request.headers.items()}
+            return answer(request.path[1:], headers | {"body": request.body.decode()})
 
-    def __exit__(self, *_):
-        self.shutdown()
-        self.server_close()
+        super().__init__(ask, keep_alive=True)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from amqp_peer.case import PeerCase, body, main, route, trying
 from doctor import doctor, sending
+from rig import until
 from seams import BEANS, Got, check_seams, saga, transacted
 from service import PATIENCE_S, free_port
 
@@ -48,6 +49,12 @@ def recipients(got):
 
 
 class MailCase(PeerCase):
+    def setUp(self):
+        """Exim can still deliver what an earlier case has sent."""
+        super().setUp()
+        until(lambda: not any(EXIM.glob("spool/input/*-H")), "Exim's queue is empty")
+        arrived()
+
     def mails(self, count=1):
         """Exim delivers after it has answered."""
         out = []

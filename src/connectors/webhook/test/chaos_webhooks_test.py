@@ -12,15 +12,18 @@ import time
 
 from customer_rig import Rig
 from durable_nodes import SERVERS, Node, available
+from rig import SLOWDOWN, poll, slowed
 
 CUSTOMERS, KEYS, NODES = 6, 3, 2
+SET_ASIDE_MAX = 3
 OPTIONS = 'retrySchedule: "' + "20ms," * 20 + '1h", lease: "{{lease}}"'
 
 
-def check(owed, got, ended=()):
+def check(owed, got, ended=(), passed=()):
     """Counts the violations. `owed` has the events that were written while an endpoint existed, and `got` its pairs of id and event.
 
-    An endpoint is CUSTOMER/NAME, and an event CUSTOMER.KEY.NUMBER. One that has `ended` loses its backlog."""
+    An endpoint is CUSTOMER/NAME, and an event CUSTOMER.KEY.NUMBER. One that has `ended` loses its backlog.
+    `passed` has the pairs of endpoint and key that had a dead delivery, and so no order."""
     found, ids = collections.Counter(), collections.defaultdict(set)
     for endpoint in owed:
         events, newest = [event for _, event in got.get(endpoint, [])], {}
@@ -28,7 +31,7 @@ def check(owed, got, ended=()):
         found["wrong customer"] += sum(event.split(".")[0] != endpoint.split("/")[0] for event in events)
         for event in filter(owed[endpoint].__contains__, dict.fromkeys(events)):
             key, _, number = event.rpartition(".")
-            found["reordered"] += int(number) < newest.get(key, 0)
+            found["reordered"] += int(number) < newest.get(key, 0) and (endpoint, key.partition(".")[2]) not in passed
             newest[key] = max(int(number), newest.get(key, 0))
     for webhook_id, event in itertools.chain(*got.values()):
         ids[event].add(webhook_id)
@@ -110,13 +113,28 @@ class Campaign:
         self.sick.clear()
         rig.sql("UPDATE drom_hooks_endpoints SET state = 'active'")
 
+        passed = set()
+
+        def revive():
+            """On a busy machine six kills can hit one delivery while it runs alone. The later ones of its key then pass it."""
+            for one in map(json.loads, rig.drom("dlq", "list", "--state", "dead", "--json").stdout.splitlines()):
+                passed.add((one["type"], one["key"]))
+                assert one["error"].startswith("set aside") and len(passed) <= SET_ASIDE_MAX, (one, passed)
+                rig.drom("dlq", "retry", "--store", one["store"], "--id", one["id"])
+
         def drained():
-            rig.drom("dlq", "retry", "--all", "--state", "retrying", "--store", "deliveries:hooks", "--yes")  # the hour
+            revive()
+            retried = rig.drom("dlq", "retry", "--all", "--state", "retrying", "--store", "deliveries:hooks")  # the hour
+            assert retried.returncode != 64, retried.stderr
             return rig.count("outbox_hooks WHERE status = 'due'") == 0 and rig.count("drom_timer") == 0
 
-        rig.until(drained, "all is delivered", 0.3)
+        def left():
+            items = rig.drom("dlq", "list", "--state", "dead"), rig.drom("timers", "list", "--limit", "10"), rig.drom("status")
+            return f"all is delivered; {rig.count('drom_timer')} deliveries are left:\n" + "".join(one.stdout for one in items)
+
+        rig.until(drained, left, 0.3)
         assert "internal error" not in rig.log()
-        return check(self.owed, self.got, self.ended)
+        return check(self.owed, self.got, self.ended, passed)
 
 
 def run(options, kind):
@@ -125,15 +143,14 @@ def run(options, kind):
         nodes = [rig.start(lease=options.lease)] + [Node(rig, lease=options.lease) for _ in range(NODES - 1)]
         campaign = Campaign(rig, dice)
         for kill in range(options.kills):
-            before, deadline = campaign.arrivals(), time.monotonic() + 1
+            before = campaign.arrivals()
             campaign.write()
             campaign.change()
-            while campaign.arrivals() < before + 10 and time.monotonic() < deadline:  # so that kills hit work
-                time.sleep(0.002)
+            poll(lambda before=before: campaign.arrivals() >= before + 10, 1, 0.002)  # so that kills hit work
             node = dice.choice(nodes)
             if kill % 10 == 9:  # for longer than the lease
                 node.process.send_signal(signal.SIGSTOP)
-                time.sleep(0.6)
+                time.sleep(0.6 * SLOWDOWN)
                 node.process.send_signal(signal.SIGCONT)
                 time.sleep(0.1)
             assert node.kill() == -signal.SIGKILL, "a process has ended by itself: " + rig.log()[-3000:]
@@ -153,7 +170,7 @@ def main():
     parser.add_argument("--kills", type=int, default=25 * int(os.environ.get("DROM_CHAOS_TIMES", "1")), help="for each database")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     parser.add_argument("--store", choices=SERVERS, action="append", help="by default all that are there")
-    parser.add_argument("--lease", default="400ms")
+    parser.add_argument("--lease", default=slowed(400))
     options = parser.parse_args()
     check_the_checker()
     with concurrent.futures.ThreadPoolExecutor() as pool:  # each waits for leases much of its time

@@ -1,15 +1,13 @@
 """Processes that deliver webhooks from one database, and a server that plays all endpoints."""
 import base64
 import collections
-import http.server
 import json
-import threading
 import time
 import urllib.error
 import urllib.request
 
 from durable_nodes import Cluster, Node
-from service import free_port
+from http_mock import HttpMock
 
 SECRET = "whsec_" + base64.b64encode(b"the secret of these tests, 32 B.").decode()
 API_KEY = "only-for-these-tests"
@@ -25,53 +23,21 @@ BEAN = """
 Request = collections.namedtuple("Request", "status headers body time")
 
 
-class Endpoints(http.server.ThreadingHTTPServer):
+class Endpoints(HttpMock):
     """`answers[path]` is a status, or a function of the handler and the body. That returns one, or None if it has answered."""
-    request_queue_size = 1024
 
     def __init__(self, tls=None):
-        super().__init__(("127.0.0.1", free_port()), Handler)
-        if tls:
-            self.socket = tls.wrap_socket(self.socket, server_side=True)
-        self.url = f"http{'s' if tls else ''}://127.0.0.1:{self.server_port}"
         self.answers, self.requests = {}, collections.defaultdict(list)
-        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+        super().__init__(tls=tls, keep_alive=True)
+
+    def answer(self, handler):
+        answer = self.answers.get(handler.path, 200)
+        status = answer(handler, handler.body) if callable(answer) else answer
+        self.requests[handler.path].append(Request(status, handler.headers, handler.body, time.monotonic()))
+        return (status, b"<b>thanks</b>") if status else None
 
     def taken(self, path):
         return [json.loads(one.body) for one in self.requests[path] if one.status == 200]
-
-    def handle_error(self, *_):
-        """The sender hangs up on long answers, and gets killed."""
-
-    def __exit__(self, *_):
-        self.shutdown()
-        self.server_close()
-
-
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    wbufsize = -1
-
-    def do_POST(self):
-        body = self.rfile.read(size := int(self.headers["Content-Length"]))
-        if len(body) < size:
-            return
-        answer = self.server.answers.get(self.path, 200)
-        status = answer(self, body) if callable(answer) else answer
-        self.server.requests[self.path].append(Request(status, self.headers, body, time.monotonic()))
-        if status:
-            self.reply(status, b"<b>thanks</b>")
-
-    def reply(self, status, text=b"", **headers):
-        self.send_response(status)
-        for name, value in ({"Content-Length": len(text)} | headers).items():
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(text)
-        self.wfile.flush()
-
-    def log_message(self, *_):
-        pass
 
 
 class Rig(Cluster):

@@ -3,13 +3,12 @@ patience, and stays away while the process is killed. Argument: the program `dro
 import base64
 import hashlib
 import hmac
-import http.server
 import json
 import os
 import sys
-import threading
 import unittest
 
+from http_mock import HttpMock
 from service import Service, data_folder, free_port
 
 PROGRAM = ""
@@ -18,39 +17,20 @@ SECRET = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 JSON = {"Content-Type": "application/json"}
 
 
-class Subscriber:
+class Subscriber(HttpMock):
     """Answers with the statuses of `plan`, then with 204; keeps what came."""
 
     def __init__(self, port, plan=()):
-        self.requests = []
-        self.plan = list(plan)
-        outer = self
+        self.requests, self.plan = [], list(plan)
+        super().__init__(port=port, keep_alive=True)
 
-        class Handler(http.server.BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-
-            def do_POST(self):
-                body = self.rfile.read(int(self.headers["Content-Length"]))
-                status = outer.plan.pop(0) if outer.plan else 204
-                outer.requests.append((status, dict(self.headers.items()), body))
-                self.send_response(status)
-                if status == 429:
-                    self.send_header("Retry-After", "1")
-                self.send_header("Content-Length", "0")
-                self.end_headers()
-
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+    def answer(self, request):
+        status = self.plan.pop(0) if self.plan else 204
+        self.requests.append((status, dict(request.headers.items()), request.body))
+        return status, "", {"Retry-After": 1} if status == 429 else {}
 
     def taken(self):
         return [(headers, body) for status, headers, body in self.requests if status == 204]
-
-    def stop(self):
-        self.server.shutdown()
-        self.server.server_close()
 
 
 def is_signed(headers, body):
@@ -75,9 +55,7 @@ class Webhooks(unittest.TestCase):
         self.addCleanup(self.service.kill)
 
     def subscribe(self, plan=()):
-        subscriber = Subscriber(self.target, plan)
-        self.addCleanup(subscriber.stop)
-        return subscriber
+        return self.enterContext(Subscriber(self.target, plan))
 
     def pay(self, number, account="a-1"):
         payment = {"id": f"p-{number}", "account": account, "cents": 100 + number}

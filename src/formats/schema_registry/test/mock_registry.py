@@ -1,9 +1,12 @@
 """A schema registry on 127.0.0.1 that follows Confluent's public API reference."""
 import json
-import threading
+import pathlib
+import sys
 import uuid
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, unquote, urlsplit
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[4] / "tests/system"))  # for scripts that know only this folder
+from http_mock import HttpMock  # noqa: E402
 
 
 def refusal(code, message):
@@ -39,7 +42,7 @@ class Context:
     def version(self, subject, schema):
         return 200, schema | self.names(schema) | {"subject": self.qualifier + subject, "version": self.subjects[subject].index(schema) + 1}
 
-    def answer(self, method, path, request):
+    def respond(self, method, path, request):
         match [method, *path]:
             case ["GET", "schemas", "ids" | "guids" as kind, name]:
                 found = [one for one in self.schemas if str(self.names(one).get(kind[:-1])) == name]
@@ -67,21 +70,31 @@ class Context:
         return refusal(404, "HTTP 404 Not Found")
 
 
-class Registry(ThreadingHTTPServer, Context):
+class Registry(Context, HttpMock):
     """It is the default context itself."""
 
     def __init__(self):
-        ThreadingHTTPServer.__init__(self, ("127.0.0.1", 0), Handler)
         Context.__init__(self)
-        self.url = f"http://127.0.0.1:{self.server_port}"
         self.contexts, self.calls = [self], []
         self.authorization = None
         self.down = False
-        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+        HttpMock.__init__(self)
 
-    def __exit__(self, *_):
-        self.shutdown()
-        self.server_close()
+    def answer(self, request):
+        url = urlsplit(request.path)
+        self.calls.append(f"{request.command} {url.path}")
+        if self.down:
+            status, answer = refusal(50003, "Error while forwarding the request to the primary")
+        elif url.path == "/token":
+            status, answer = 200, {"access_token": "issued", "token_type": "Bearer"}
+        elif request.headers.get("Authorization") != self.authorization:
+            status, answer = refusal(401, "Unauthorized")
+        else:
+            status, answer = self.route(request.command, [unquote(part) for part in url.path.split("/")[1:]],
+                                        parse_qs(url.query).get("subject", [""])[0], json.loads(request.body or "{}"))
+        if status == 200 and parse_qs(url.query).get("format") == ["serialized"]:
+            answer["schema"] = self.serialized[answer["schema"]]
+        return status, json.dumps(answer), {"Content-Type": "application/vnd.schemaregistry.v1+json"}
 
     def context(self, name):
         self.contexts.append(Context(f":.{name}:"))
@@ -91,36 +104,7 @@ class Registry(ThreadingHTTPServer, Context):
         """An id is looked for in the first context where `subject` has it, else in the default one."""
         for one in self.contexts:
             if path[:2] == ["schemas", "ids"] and any(str(one.names(own)["id"]) == path[2] for own in one.subjects.get(subject, [])):
-                return one.answer(method, path, request)
+                return one.respond(method, path, request)
             if path[0] == "subjects" and one.qualifier and path[1].startswith(one.qualifier):
-                return one.answer(method, [path[0], path[1].removeprefix(one.qualifier), *path[2:]], request)
-        return self.answer(method, path, request)
-
-
-class Handler(BaseHTTPRequestHandler):
-    def serve(self):
-        registry, url = self.server, urlsplit(self.path)
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        registry.calls.append(f"{self.command} {url.path}")
-        if registry.down:
-            status, answer = refusal(50003, "Error while forwarding the request to the primary")
-        elif url.path == "/token":
-            status, answer = 200, {"access_token": "issued", "token_type": "Bearer"}
-        elif self.headers.get("Authorization") != registry.authorization:
-            status, answer = refusal(401, "Unauthorized")
-        else:
-            status, answer = registry.route(self.command, [unquote(part) for part in url.path.split("/")[1:]],
-                                            parse_qs(url.query).get("subject", [""])[0], json.loads(body or "{}"))
-        if status == 200 and parse_qs(url.query).get("format") == ["serialized"]:
-            answer["schema"] = registry.serialized[answer["schema"]]
-        data = json.dumps(answer).encode()
-        self.send_response(status)
-        self.send_header("Content-Type", "application/vnd.schemaregistry.v1+json")
-        self.send_header("Content-Length", str(len(data)))
-        self.end_headers()
-        self.wfile.write(data)
-
-    do_GET = do_POST = serve
-
-    def log_message(self, *_):
-        pass
+                return one.respond(method, [path[0], path[1].removeprefix(one.qualifier), *path[2:]], request)
+        return self.respond(method, path, request)

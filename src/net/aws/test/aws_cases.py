@@ -1,7 +1,6 @@
 """Each source of keys against a mock of AWS that accepts only what botocore signs alike, with keys that it has issued and not revoked."""
 import base64
 import datetime
-import http.server
 import json
 import os
 import re
@@ -22,6 +21,7 @@ from aws_msk_iam_sasl_signer import MSKAuthTokenProvider
 from botocore import auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
+from http_mock import HttpMock
 from service import Service, data_folder
 
 aws_clients.isolate()
@@ -29,28 +29,12 @@ ROLE = "arn:aws:iam::123456789012:role/orders"
 SIGNATURE = re.compile(r"Credential=(\w+)/\d+/([\w-]+)/(\w+)/aws4_request, SignedHeaders=([^,]+), Signature=(\w+)")
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    def do_PUT(self):
-        self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        with self.server.lock:
-            status, text = self.server.answer(self)
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(text)))
-        self.end_headers()
-        self.wfile.write(text.encode())
-
-    do_GET = do_POST = do_PUT
-
-    def log_message(self, *_):
-        pass
-
-
-class Aws(http.server.ThreadingHTTPServer):
+class Aws(HttpMock):
     """The container endpoint, STS and a bucket. `identity` is the token that the first two demand."""
 
     def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.url, self.lock = f"http://127.0.0.1:{self.server_port}", threading.Lock()
+        super().__init__()
+        self.lock = threading.Lock()
         self.keys, self.life_s, self.identity = {}, 3600, "S3CRET-first"
         self.objects, self.signers, self.assumed, self.refusals, self.bearers = [], [], [], [], []
 
@@ -75,6 +59,10 @@ class Aws(http.server.ThreadingHTTPServer):
         return None
 
     def answer(self, request):
+        with self.lock:
+            return self.decide(request)
+
+    def decide(self, request):
         if request.path == "/bearer":
             self.bearers.append(request.headers["Authorization"].removeprefix("Bearer "))
             return 200, ""
@@ -100,10 +88,7 @@ class Aws(http.server.ThreadingHTTPServer):
 
 class Case(unittest.TestCase):
     def setUp(self):
-        self.folder, self.aws, self.sent = Path(self.enterContext(data_folder())), Aws(), 0
-        threading.Thread(target=self.aws.serve_forever, args=[0.02], daemon=True).start()
-        self.addCleanup(self.aws.server_close)
-        self.addCleanup(self.aws.shutdown)
+        self.folder, self.aws, self.sent = Path(self.enterContext(data_folder())), self.enterContext(Aws()), 0
 
     def replace(self, name, text):
         (self.folder / "new").write_text(text)

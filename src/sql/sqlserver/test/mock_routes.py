@@ -1,12 +1,11 @@
 """Runs the program on a data source of SQL Server."""
 import json
-import subprocess
+import re
 import tempfile
-import threading
 from pathlib import Path
 from typing import Any
 
-from service import PATIENCE_S
+from rig import Process, until
 
 END = "all steps have run"
 
@@ -23,15 +22,8 @@ def run_once(program: Path, source: dict[str, str], steps: list[Any], *more: Any
     """The log, until the route has run, the data source has failed to open, or the program has ended."""
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "routes.yaml").write_text(route_file(source, steps, *more))
-        with subprocess.Popen([program, "run", "routes.yaml", "--log-level", "trace"], cwd=folder, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
-            limit = threading.Timer(PATIENCE_S, process.kill)
-            limit.start()
-            log = ""
-            for line in process.stdout or ():
-                log += line
-                if END in line or "waiting for data source" in line:
-                    break
-            limit.cancel()
-            process.kill()
-            return log
+        with Process([program, "run", "routes.yaml", "--log-level", "trace"], Path(folder, "log"), cwd=folder) as drom:
+            last_line = re.compile(f"(?:{END}|waiting for data source).*\n")
+            until(lambda: not drom.running() or last_line.search(drom.log()), "the end of the route")
+        log = drom.log()
+        return log[:found.end()] if (found := last_line.search(log)) else log
