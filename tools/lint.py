@@ -12,8 +12,10 @@ import lint_architecture
 import lint_coroutines
 from lint_dialects import check_dialects, dialect_names
 from lint_layers import LAYERS, check_plugin_names, check_step_names, connector_names, forbidden, layer_of, step_names
+from lint_rig import check_rig
 from lint_text import blank, line_of
 from lint_unity import check_private_names
+from lint_words import check_words, old_names
 
 # Third-party headers that a public header may pull into a user's program.
 PUBLIC_THIRD_PARTY = {"boost/asio/awaitable.hpp"}
@@ -219,6 +221,7 @@ def lint(files):
     product = {path: code for path, code in codes.items() if layer_of(path) and not is_test(path)}
     problems += [Problem(path, *finding) for path, finding in lint_architecture.check_repository(files, product)]
     connectors, steps, dialects = connector_names(files), step_names(files), dialect_names(files)
+    old = old_names(files)
     for path, text in sorted(files.items()):
         if path.startswith(("tests/fuzz/corpus/", "tests/golden/")) or path == "LICENSE":
             continue
@@ -231,6 +234,9 @@ def lint(files):
                 found += check_plugin_names(path, text, connectors)
                 found += check_step_names(path, text, steps)
                 found += check_dialects(path, text, codes[path], dialects)
+        if path.endswith((".hpp", ".cpp", ".py")):
+            found += check_words(path, codes.get(path, text), old)
+        found += check_rig(path, text)
         if path in product:
             found += lint_architecture.check_source(path, product[path])
         lines = text.split("\n")

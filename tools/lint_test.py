@@ -29,6 +29,7 @@ TREE = {
     "src/eip/eip_fixture.hpp": HEADER + '#include "support/harness.hpp"\n',
     "tests/support/harness.hpp": HEADER,
     "src/sql/dialect/mysql/syntax.cpp": "",
+    "tools/old_names.txt": "src/eip/old.cpp Seat\n",
 }
 
 # (rule, path, text): each must be found. `coroutine` wraps statements in a coroutine.
@@ -37,6 +38,14 @@ def coroutine(statements: str) -> str:
 
 
 BAD = [
+    ("word", "src/eip/a.cpp", "struct SendPlace {};\n"),
+    ("word", "src/eip/a.cpp", "class A {\n  std::unique_ptr<Alarm> news_;\n};\n"),
+    ("word", "src/eip/a.cpp", "constexpr milliseconds kPatience{5};\n"),
+    ("word", "src/eip/a.cpp", "const Error* last_trouble();\n"),
+    ("word", "src/eip/a.cpp", "enum class Who { first, heir };\n"),
+    ("word", "src/eip/a.cpp", "using Fates = int;\n"),
+    ("word", "src/eip/a.cpp", "struct A {\n  std::string lane;\n};\n"),
+    ("word", "tests/system/a.py", "PATIENCE_S = 5\n"),
     ("private-name", "src/eip/a.cpp", "namespace drom {\nnamespace {\nint depth(int);\n}  // namespace\n}  // namespace drom\n"),
     ("private-name", "src/eip/steps/a.cpp", "namespace {\nstd::vector<int> width(int) {}\n}  // namespace\n"),
     ("private-name", "src/eip/a.cpp", "namespace {\nusing Row = long;\n}  // namespace\n"),
@@ -153,6 +162,8 @@ BAD = [
 ]
 
 GOOD = [
+    ("src/eip/old.cpp", "struct Seat {};\n"),
+    ("src/eip/a.cpp", "struct Seat;\nint f(const Seat& seat) {\n  std::shared_ptr<Lane> lane = their_place();\n  return trouble();\n}\n"),
     ("src/sql/dialect/mysql/a.cpp", '  if (dialect == Dialect::mysql) f(kMysql, "SELECT 1 LIMIT 1");\n'),
     ("src/outbox/table/dialect/mysql/a.cpp", "  f(sql::kMysql);\n"),
     ("src/sql/mysql/a.cpp", "  return Dialect::mysql;\n"),

@@ -10,6 +10,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import gcc_front_end
 import headers_alone
 import lint_new
 
@@ -17,6 +18,7 @@ ROOT = Path(__file__).resolve().parent.parent
 FILES = {
     "CMakeLists.txt": f"""cmake_minimum_required(VERSION 3.25)
 project(planted CXX)
+set(CMAKE_CXX_STANDARD 20)
 include({ROOT}/cmake/DromUnity.cmake)
 include_directories(src)
 add_library(part OBJECT src/a.cpp src/b.cpp)
@@ -29,6 +31,7 @@ add_library(anchor OBJECT ${{PROJECT_BINARY_DIR}}/headers_alone/internal.cpp)
     "src/one.hpp": "#pragma once\ninline int one() { return 1; }\n",
     "src/two.hpp": "#pragma once\ninline int two() { return 2; }\n",
     "tools/alone_passed.txt": "",
+    "tools/gcc_passed.txt": "",
     "tools/tidy_passed.txt": "",
     ".clang-tidy": (ROOT / ".clang-tidy").read_text(),
 }
@@ -71,6 +74,11 @@ class Planted(unittest.TestCase):
 
     def test_a_finding_of_clang_tidy_in_a_group(self):
         self.plant(self.tidy, "src/b.cpp", "int* none() { return 0; }\n", "modernize-use-nullptr")
+
+    def test_a_clash_that_only_gcc_sees(self):
+        Path("src/a.cpp").write_text("namespace sql { int integer(); }\nnamespace ours { using sql::integer; }\n")
+        self.plant(lambda: gcc_front_end.check(self.root, self.build), "src/b.cpp",
+                   "#ifndef __clang__\nnamespace ours { enum class Type { integer }; using enum Type; }\n#endif\n", "conflicts with")
 
     def test_a_source_that_no_target_has(self):
         self.plant(self.tidy, "src/c.cpp", "\n", "src/c.cpp: no target")

@@ -19,7 +19,9 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+import machine  # noqa: E402
 import schedule  # noqa: E402
+import tiers  # noqa: E402
 
 Result = tuple[str, str]  # name and outcome
 SYSTEM_BUNDLE = Path("/etc/ssl/certs/ca-certificates.crt")
@@ -89,10 +91,11 @@ def report_times(costs: dict[str, schedule.Cost], wall: float) -> None:
     print(f"{wall:8.1f}{sum(cost.cpu for cost in costs.values()):8.1f}  all {len(costs)}, without the shared servers\n")
 
 
-def report(results: list[Result], name_skipped: bool = True) -> int:
+def report(results: list[Result], name_skipped: bool = True, remarks: str = "") -> int:
     for name, outcome in results:
         if outcome == "failed" or (outcome == "skipped" and name_skipped):
             print(f"{outcome}: {name}")
+    print(remarks, end="")
     count = Counter(outcome for _, outcome in results)
     skipped = f", {count['skipped']} skipped" if count["skipped"] else ""
     print(f"{count['passed']} passed, {count['failed']} failed{skipped}", flush=True)
@@ -104,6 +107,9 @@ def main() -> int:
     parser.add_argument("build", type=Path)
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="how many cores the tests may keep busy")
     parser.add_argument("--tests", default="", help="regular expression of ctest names")
+    parser.add_argument("--tiers", default="main,rest", type=lambda text: text.split(","),
+                        help="without --tests, the tiers of schedule.toml that run: main, rest, campaigns")
+    parser.add_argument("--servers", action="store_true", help="runs nothing, and prints the shared servers that the tests need")
     parser.add_argument("--cases", help="GoogleTest filter")
     parser.add_argument("--quick", action="store_true", help="only unit and text tests, without servers; build quick_tests for it")
     parser.add_argument("--sanitized", nargs="?", const="all", choices=("all", "units", "program"),
@@ -115,22 +121,29 @@ def main() -> int:
     if args.write_costs and (args.quick or args.cases):
         parser.error("--write-costs needs all cases of a test: leave out --quick and --cases")
 
-    rules, costs = tomllib.loads(args.rules.read_text()), schedule.read_costs(args.costs.read_text())
+    first_build = machine.first_build()
+    rules, costs = tomllib.loads(args.rules.read_text()), schedule.scaled(schedule.read_costs(args.costs.read_text()), first_build)
     listed = json.loads(subprocess.check_output(["ctest", "--show-only=json-v1"], cwd=args.build))["tests"]
     # GoogleTest takes one filter only, so a program runs whole when cases are asked for.
     tests = [part for test in map(schedule.read_test, listed)
              for part in schedule.parts_of(test, {} if args.cases else rules["parts"].get(test.name, {}))]
-    selected = [test for test in tests
-                if any(re.search(args.tests, name) for name in (test.name, test.whole))
-                and (args.tests or not schedule.matches(test, rules.get("on_request", [])))
-                and (not args.quick or schedule.is_quick(test, rules))
-                and (not args.sanitized or schedule.is_sanitized(test, rules, args.sanitized))]
+    known = {schedule.FIRST_BUILD, *(test.name + ending for test in tests for ending in ("", schedule.LONG))}
+    longer = [] if args.tests else [schedule.lengthened(test, rules) for test in tests if schedule.is_longer(test, rules, args.tiers)]
+    selected = longer + [
+        test for test in tests
+        if any(re.search(args.tests, name) for name in (test.name, test.whole))
+        and (args.tests or (schedule.tier_of(test, rules) in args.tiers and not schedule.is_longer(test, rules, args.tiers)))
+        and (not args.quick or schedule.is_quick(test, rules))
+        and (not args.sanitized or schedule.is_sanitized(test, rules, args.sanitized))]
+    if args.servers:
+        print(*tiers.shared_servers(selected))
+        return 0
 
     reports = args.build.resolve() / "test-results"
     shutil.rmtree(reports, ignore_errors=True)
     reports.mkdir()
     places = schedule.placed(selected, rules, costs, args.jobs)
-    (reports / "CTestTestfile.cmake").write_text(schedule.ctest_file(tests, places, rules, reports))
+    (reports / "CTestTestfile.cmake").write_text(schedule.ctest_file(tests + longer, places, rules, reports))
     junit = reports.with_suffix(".xml")
     junit.unlink(missing_ok=True)
     command = ["ctest", "-j", str(schedule.slots(args.jobs)), "-L", schedule.SELECTED, "--no-label-summary", "--output-on-failure",
@@ -142,10 +155,13 @@ def main() -> int:
     # OpenSSL parses the whole bundle for each TLS client. With one authority in its place, it finds the others in the folder on demand.
     if Path(environment.get("SSL_CERT_FILE", SYSTEM_BUNDLE)) == SYSTEM_BUNDLE:
         environment["SSL_CERT_FILE"] = str(next(SYSTEM_BUNDLE.parent.glob("*.0"), SYSTEM_BUNDLE))
+    slowdown = (2 if machine.slowness() > 1.5 else 1) * (2 if args.sanitized else 1)
+    environment.setdefault("DROM_TEST_SLOWDOWN", str(slowdown))
     if args.cases:
         environment["GTEST_FILTER"] = args.cases
     if args.quick:
-        environment = {name: value for name, value in environment.items() if not name.startswith(("DROM_TEST_", "DROM_CI"))}
+        environment = {name: value for name, value in environment.items()
+                       if name == "DROM_TEST_SLOWDOWN" or not name.startswith(("DROM_TEST_", "DROM_CI"))}
     if args.sanitized:
         # A test that kills the program, or expects it to fail, would hide a report on stderr.
         for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
@@ -160,12 +176,20 @@ def main() -> int:
     if args.write_costs:
         passed = {test.get("name", "") for test in ElementTree.parse(junit).iter("testcase") if test.get("status") == "run"}
         costs |= {name: times[name] for name in passed}
-        args.costs.write_text(schedule.costs_text({test.name: costs[test.name] for test in tests if test.name in costs}))
+        args.costs.write_text(schedule.costs_text({name: cost for name, cost in costs.items() if name in known}))
     results = summarize(junit, reports, environment.get("DROM_SERVERS_FAILED", "").split(), bool(environment.get("DROM_CI")))
     for file in sorted(reports.glob("sanitizer.*")):
         print(file.read_text(errors="replace"))
         results.append((f"sanitizer report {file}", "failed"))
-    return report(results, name_skipped=not args.quick)
+    remarks = ""
+    if not (args.tests or args.cases or args.quick or args.sanitized):
+        remarks = tiers.budgets(args.build, args.tiers, selected, times, rules) + tiers.left_out(args.tiers, tests, rules)
+        if "campaigns" in args.tiers:
+            kills = tiers.kills_in(junit)
+            remarks += f"kills in the campaigns: {kills}\n"
+            if kills < rules["campaigns"]["kills"] and environment.get("DROM_CI"):
+                results.append((f"the campaigns have made fewer than {rules['campaigns']['kills']} kills", "failed"))
+    return report(results, name_skipped=not args.quick, remarks=remarks)
 
 
 if __name__ == "__main__":

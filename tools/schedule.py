@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 ROOT = Path(__file__).resolve().parent.parent
 WITH_SERVERS = str(ROOT / "tests/support/with_servers.sh")
 SLOTS_OF_A_CORE = 20
+LONG = ".long"  # ends the name of a campaign at the length of the tier `campaigns`
 SELECTED = "selected"  # a label, by which ctest adds the fixtures of a test
 
 Rules = dict[str, Any]
@@ -22,6 +23,7 @@ class Cost(NamedTuple):
 
 
 UNKNOWN_COST = Cost(30, 15)
+FIRST_BUILD = "(first build)"  # the row of costs.tsv that says how quick the measured machine was
 
 
 @dataclass
@@ -41,6 +43,14 @@ def read_costs(text: str) -> dict[str, Cost]:
 def costs_text(costs: dict[str, Cost]) -> str:
     return "# Test, wall seconds, CPU seconds. `tools/run_tests.py --write-costs` rewrites the rows of the tests that pass.\n" + "".join(
         f"{name}\t{cost.wall:.1f}\t{cost.cpu:.1f}\n" for name, cost in sorted(costs.items()))
+
+
+def scaled(costs: dict[str, Cost], first_build: float | None) -> dict[str, Cost]:
+    """The costs on a machine whose first build takes so many CPU seconds. The time that a test waits stays."""
+    if not first_build or FIRST_BUILD not in costs:
+        return costs
+    factor = first_build / costs[FIRST_BUILD].cpu
+    return {name: Cost(wall + min(cpu, wall) * (factor - 1), cpu * factor) for name, (wall, cpu) in costs.items()}
 
 
 def read_test(listed: dict[str, Any]) -> Test:
@@ -69,6 +79,20 @@ def parts_of(test: Test, parts: dict[str, dict[str, str]]) -> list[Test]:
 
 def matches(test: Test, patterns: list[str]) -> bool:
     return any(re.fullmatch(pattern, name) for pattern in patterns for name in (test.name, test.whole))
+
+
+def tier_of(test: Test, rules: Rules) -> str:
+    return next((tier for tier, patterns in rules.get("tiers", {}).items() if matches(test, patterns)), "main")
+
+
+def is_longer(test: Test, rules: Rules, tiers: list[str]) -> bool:
+    return "campaigns" in tiers and matches(test, rules["campaigns"]["longer"])
+
+
+def lengthened(test: Test, rules: Rules) -> Test:
+    """The campaign at the length of its tier. It has a name and a cost of its own."""
+    environment = [*test.properties.get("ENVIRONMENT", []), f"DROM_CHAOS_TIMES={rules['campaigns']['times']}"]
+    return replace(test, name=f"{test.name}{LONG}", properties=test.properties | {"ENVIRONMENT": environment, "TIMEOUT": 3600})
 
 
 def is_quick(test: Test, rules: Rules) -> bool:

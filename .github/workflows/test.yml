@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 90
     container:
       image: debian:12
-      options: --init --shm-size 1g --privileged  # tests wait until processes that they killed are gone; one leg makes a Debian system
+      options: --init --shm-size 1g --privileged  # tests wait until processes that they killed are gone; some slices make a Debian system
     steps:
       - name: Install git, without which the checkout is no repository
         run: |
@@ -30,18 +30,18 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - name: Learn which leg has failed
+      - name: Learn which slices have run and failed
         uses: actions/cache/restore@v4
         with:
           path: ~/.local/state/dromedary
-          key: legs-${{ github.run_id }}-${{ github.run_attempt }}
-          restore-keys: legs-
+          key: slices-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: slices-
       - run: .ci/run
       - uses: actions/cache/save@v4
         if: always()
         with:
           path: ~/.local/state/dromedary
-          key: legs-${{ github.run_id }}-${{ github.run_attempt }}
+          key: slices-${{ github.run_id }}-${{ github.run_attempt }}
 
   sqlserver:
     runs-on: ubuntu-24.04
