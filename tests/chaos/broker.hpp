@@ -18,7 +18,8 @@ namespace drom::chaos {
 
 class Broker {
  public:
-  static constexpr milliseconds kStartLimit{120'000};
+  // A restart gets as long as the slowest server gets for its first start.
+  static constexpr milliseconds kStartLimit{240'000};
 
   // `pid_variable` names the environment variable with the file that holds the process id.
   explicit Broker(const char* pid_variable);

@@ -1,6 +1,6 @@
 """How the Python tests wait, and how they start and end processes. A wait that times out shows the logs of those processes.
 
-DROM_TEST_SLOWDOWN is a factor for slow machines and sanitizers. It stretches short leases, and the waits that must outlast them."""
+DROM_TEST_SLOWDOWN is a factor for slow machines and sanitizers. It stretches short leases, and the limit of each wait."""
 import atexit
 import contextlib
 import os
@@ -8,8 +8,8 @@ import re
 import subprocess
 import time
 
-TIMEOUT_S = 60  # far above the need: no test asserts a duration
 SLOWDOWN = float(os.environ.get("DROM_TEST_SLOWDOWN") or 1)
+TIMEOUT_S = round(60 * SLOWDOWN)  # far above the need: no test asserts a duration
 LOG_TAIL = 6000
 
 _last_started = {}  # by the path of the log

@@ -6,6 +6,7 @@
 
 #include <set>
 
+#include "chaos/broker.hpp"
 #include "conformance/connectors/running.hpp"
 #include "rt/process_stats.hpp"
 
@@ -212,7 +213,9 @@ TEST_P(RestartTest, OutlivesAKilledServer) {
   running.send_beside(numbered("during", 20));
   connector_->kill_server();
   ASSERT_TRUE(running.until([&] { return !connector_->server_answers(); }));
-  ASSERT_TRUE(running.until([&] { return connector_->server_answers(); })) << running.said();
+  ASSERT_TRUE(running.engine().drive_until([&] { return connector_->server_answers(); },
+                                           chaos::Broker::kStartLimit))
+      << "the server has not started again";
   for (const std::string& body : numbered("after", 20)) running.send(Value(body));
   std::set<std::string> all = set_of(numbered("before", 20));
   all.merge(set_of(numbered("during", 20)));

@@ -17,6 +17,7 @@
 #include "drom/rt/random.hpp"
 #include "observe/counters.hpp"
 #include "support/harness.hpp"
+#include "support/slowdown.hpp"
 
 namespace drom::conformance {
 
@@ -107,7 +108,9 @@ class Running {
       boost::asio::co_spawn(engine().io(), send_one(std::move(body)), boost::asio::detached);
   }
   size_t ended() const { return ended_; }
-  bool until(const std::function<bool()>& ready) { return engine().drive_until(ready, kPatience); }
+  bool until(const std::function<bool()>& ready) {
+    return engine().drive_until(ready, slowed(kPatience));
+  }
   bool until_out(size_t count) {
     return until([&] { return out().count() >= count; });
   }
