@@ -373,7 +373,7 @@ TEST_P(OutboxDb, InTotalOrderAFailureHoldsUpAll) {
 }
 
 TEST_P(OutboxServerDb, InTotalOrderOneRelayWorksAndAnotherTakesOver) {
-  options.policy.lease = milliseconds(6000);  // it must not lapse on a busy machine
+  options.policy.lease = std::max(options.policy.lease, milliseconds(6000));  // must not lapse
   options.policy.ordering = Ordering::total;
   for (int i = 0; i < 20; ++i) send(std::to_string(i), "k" + std::to_string(i % 5));
   Pump& first = start();
