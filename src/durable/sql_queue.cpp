@@ -12,8 +12,9 @@ namespace {
 using Fate = Settlement::Fate;
 
 constexpr size_t kNameMax = 150;
-// Of one take, and of the taken rows that have not begun.
-constexpr int64_t kTakeBytesMax = 8 * 1024 * 1024;
+// The allocator keeps twice a take for each thread of a blocking driver.
+constexpr int64_t kTakeBytesMax = 3 << 20;
+constexpr int64_t kWaitingBytesMax = 8 << 20;  // of the taken rows that have not begun
 constexpr milliseconds kRoomPoll{50};
 constexpr milliseconds kSlowLook{20};
 constexpr milliseconds kRestMax{3000};
@@ -174,7 +175,7 @@ void QueueReader::drop_held() {
 size_t QueueReader::room(size_t max) const {
   int64_t bytes = 0;
   for (const auto& [id, held] : held_) bytes += held.begun ? 0 : held.bytes;
-  if (bytes < kTakeBytesMax) return max;
+  if (bytes < kWaitingBytesMax) return max;
   std::set<int64_t> keys;
   for (const auto& [id, held] : held_) keys.insert(held.lane);
   return std::min(max, options_.consumers - std::min(options_.consumers, keys.size()));
