@@ -266,11 +266,12 @@ class GoldenSql : public ::testing::TestWithParam<Dialect> {
   void log_mode(const std::string& table) {
     const LogStatements s = make_log_statements(table);
     for (const std::string& text :
-         {s.lease_peek,  s.lease_before, s.lease,       s.release,   s.guard,    s.read_committed,
-          s.system,      s.held_keys,    s.free_keys,   s.hold,      s.mark,     s.last_mark,
-          s.read_batch,  s.read_page,    s.planner,     s.regressed, s.restamp,  s.pending,
-          s.marks_count, s.marks_lock,   s.marks_reset, s.sizes,     s.set_slot, s.holds_pending[2],
-          s.lock[2],     s.truncate[2]})
+         {s.lease_peek,     s.lease_before, s.lease,      s.release,   s.guard,
+          s.read_committed, s.system,       s.held_keys,  s.free_keys, s.hold,
+          s.mark,           s.last_mark,    s.read_batch, s.read_page, s.read_small_page,
+          s.planner,        s.regressed,    s.restamp,    s.pending,   s.marks_count,
+          s.marks_lock,     s.marks_reset,  s.sizes,      s.set_slot,  s.holds_pending[2],
+          s.lock[2],        s.truncate[2]})
       db.record(text);
     db.record(s.same_history);
     db.record(log_ddl(table));

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "base/value_wire.hpp"
 #include "drom/base/value.hpp"
 
 namespace drom {
@@ -24,7 +25,7 @@ struct WindowPolicy {
 inline size_t bytes_in(const List& columns) {
   size_t sum = 0;
   for (const Value& column : columns)
-    sum += column.is_object() || column.is_list() ? column.to_text().size() : column.raw().size();
+    sum += column.is_object() || column.is_list() ? footprint(column) : column.raw().size();
   return sum;
 }
 

@@ -20,6 +20,21 @@ TEST_P(LogModeDb, DeliversEverythingOnceInOrderPerKey) {
   EXPECT_FALSE(log().relay.empty());
 }
 
+TEST_P(LogModeDb, LargeRowsAmongTheSmallOnesOfABacklogArriveWhole) {
+  const auto size_of = [](size_t i) { return i == 65 || i % 3000 == 0 ? 300'000U : 6U; };
+  run("INSERT INTO outbox_x_log (key, payload) SELECT i, rpad('', CASE WHEN i = 65 OR i % 3000 = 0 "
+      "THEN 300000 ELSE 6 END, 'x') FROM generate_series(1, 9000) AS i");
+  start();
+  ASSERT_TRUE(wait_for(9000));
+  EXPECT_TRUE(drained());
+  std::set<std::string> keys;
+  for (const Seen& one : seen) {
+    keys.insert(one.key);
+    ASSERT_EQ(one.body.size(), size_of(std::stoul(one.key))) << one.key;
+  }
+  EXPECT_EQ(keys.size(), 9000U);
+}
+
 TEST_P(LogModeDb, ALargeBacklogIsReadInPagesAndCheckpointedWithin) {
   insert_many(1, 20'000, 100);
   start();

@@ -214,7 +214,8 @@ void LogTables::checkpointed(const LogTrip& trip) {
 sql::Command LogTables::read(size_t max) const {
   const Snapshot from(s1_);
   if (paging_)
-    return {statements_.read_page, {last_id_, from.text, s2_, static_cast<int64_t>(max)}};
+    return {small_rows_ ? statements_.read_small_page : statements_.read_page,
+            {last_id_, from.text, s2_, static_cast<int64_t>(max)}};
   return {statements_.read_batch, {from.xmax, from.xips, from.text, kBatchMax}};
 }
 
@@ -242,8 +243,14 @@ bool LogTables::take_rows(sql::Rows rows, size_t max, logs::Rows& out) {
 }
 
 bool LogTables::take_page(std::vector<List> rows, size_t max, logs::Rows& out) {
-  const bool cut = !rows.empty() && rows.back().back().to_bool().value_or(false);
-  if (cut || rows.size() >= max) page_max_ = rows.size() * (cut ? 2 : 32);
+  const auto flagged = std::ranges::find_if(
+      rows, [](const List& one) { return one.back().to_bool().value_or(false); });
+  const bool cut = flagged != rows.end();
+  if (small_rows_) rows.erase(flagged, rows.end());
+  if (cut ? !small_rows_ : rows.size() >= max) page_max_ = rows.size() * (cut ? 2 : 32);
+  small_rows_ = !cut && (small_rows_ || std::ranges::all_of(rows, [max](const List& one) {
+                           return bytes_in(one) * max <= kBytesPerRead;
+                         }));
   for (List& columns : rows) {
     columns.pop_back();
     out.rows.push_back(row(std::move(columns)));

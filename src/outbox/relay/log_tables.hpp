@@ -103,7 +103,8 @@ class LogTables final : public LogSource {
   std::string s2_;
   int64_t last_id_ = 0;
   bool paging_ = false;
-  size_t page_max_ = 64;  // the server measures all rows of a page, also those that do not fit
+  bool small_rows_ = false;  // in the last page
+  size_t page_max_ = 64;     // the server measures all rows of a page, also those that do not fit
 };
 
 }  // namespace drom::outbox

@@ -174,6 +174,17 @@ SELECT * FROM (
 ORDER BY id NULLS FIRST)",
       words);
   // The name comes early for OutboxSql::lock_holder.
+  out.read_small_page = fill(
+      R"(SELECT /* {table}_log */ {row}, NOT fits FROM (
+SELECT id, event_id, key, type, CASE WHEN fits THEN payload END AS payload,
+  CASE WHEN fits THEN payload_bytes END AS payload_bytes, CASE WHEN fits THEN headers END AS headers,
+  created_at, available_at, expires_at, fits FROM (
+SELECT id, event_id, key, type, payload, payload_bytes, headers, created_at, available_at, expires_at,
+  {size} * $4::bigint <= {bytes} AS fits FROM {table}_log WHERE id > $1::bigint
+  AND NOT pg_visible_in_snapshot(xid, $2::text::pg_snapshot)
+  AND pg_visible_in_snapshot(xid, $3::text::pg_snapshot)
+ORDER BY id LIMIT $4::bigint) AS p) AS p ORDER BY id)",
+      words);
   out.read_page = fill(
       R"(SELECT /* {table}_log */ {row}, drom_bytes >= {bytes} FROM (
 SELECT *, sum(drom_size) OVER (ORDER BY id ROWS UNBOUNDED PRECEDING) AS drom_bytes FROM (

@@ -79,6 +79,9 @@ struct LogStatements {
   // Rows above id $1, not visible in $2, visible in $3, at most $4. A further column is true in
   // the row that reaches kBytesPerRead, which is the last.
   std::string read_page;
+  // The same without a running sum, which doubles the time. The further column is true in each row
+  // that exceeds its share of kBytesPerRead, and such a row lacks its contents.
+  std::string read_small_page;
   std::string planner;    // in the transaction of a read, before it
   std::string regressed;  // $1 s1; true when transaction ids have gone back (a restored dump)
   std::string restamp;
