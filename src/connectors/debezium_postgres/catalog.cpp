@@ -7,10 +7,13 @@
 #include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/table/log_sql.hpp"
+#include "spi/call_id.hpp"
 #include "sql/column.hpp"
 
 namespace drom::capture {
 namespace {
+
+constexpr size_t kOrderKeyMax = 500;  // it is indexed
 
 constexpr const char* kPublication = R"(SELECT pg_current_snapshot()::text, p.oid, p.pubviaroot,
   concat(CASE WHEN p.pubinsert THEN 'c' END, CASE WHEN p.pubupdate THEN 'u' END,
@@ -48,16 +51,6 @@ constexpr const char* kDetails =
     AND (l.relreplident = 'f' AND current_setting('server_version_num')::integer >= 180000 OR EXISTS (SELECT FROM pg_index AS i
       WHERE i.indrelid = l.oid AND (i.indisprimary OR i.indisreplident) AND a.attnum = ANY(i.indkey))))
 FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace WHERE c.oid = ANY($1::text::oid[]))";
-
-// Through domains, and through one array.
-constexpr const char* kTypes = R"(WITH RECURSIVE t(asked, depth, oid, modifier, is_array) AS (
-  SELECT o, 0, o, -1, false FROM unnest($1::text::oid[]) AS o
-  UNION SELECT t.asked, t.depth + 1, CASE p.typtype WHEN 'd' THEN p.typbasetype ELSE p.typelem END,
-    greatest(t.modifier, p.typtypmod), t.is_array OR p.typtype <> 'd'
-  FROM t JOIN pg_type AS p ON p.oid = t.oid
-  WHERE p.typtype = 'd' OR p.typoutput = 'array_out'::regproc AND p.typdelim = ',' AND NOT t.is_array)
-SELECT t.asked, t.oid, t.modifier, t.is_array, p.typname = 'hstore'
-FROM t LEFT JOIN pg_type AS p ON p.oid = t.oid ORDER BY t.depth)";
 
 // The primary key, unless a delete would not have all of its columns.
 constexpr const char* kKey =
@@ -239,17 +232,6 @@ class Surveyor {
   std::vector<int64_t> missing_ids_;
 };
 
-std::string topic_of(std::string name) {
-  const auto is_foreign = [](char c) {
-    return !is_digit(c) && ((c | ' ') < 'a' || (c | ' ') > 'z') && c != '.' && c != '_' && c != '-';
-  };
-  std::erase_if(name, [](char c) {
-    return (static_cast<unsigned char>(c) & 0xC0U) == 0x80;
-  });  // one sign for a letter
-  std::ranges::replace_if(name, is_foreign, '_');
-  return name;
-}
-
 // The catalog is of now, and the stream can be older. Its identity then has to do.
 std::vector<size_t> key_of(const sql::WalRelation& relation, const List& names) {
   std::vector<size_t> out;
@@ -343,38 +325,25 @@ async<Result<Survey>> publish_tables(sql::Database& database, const Options& opt
   co_return survey;
 }
 
-async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
-                                 sql::WalRelation relation) {
-  std::vector<sql::Command> commands;
-  commands.push_back({kTypes, {oid_array(relation.types)}});
-  commands.push_back({kKey, {int64_t{relation.id}}});
-  const Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));
-  if (!found) co_return found.error();
-  std::map<int64_t, Type> types;
-  for (const List& row : found->front().rows)
-    types[sql::integer(row[0])] = {
-        row[4] == Value(true) ? kHstore : static_cast<uint32_t>(sql::integer(row[1])),
-        static_cast<int32_t>(sql::integer(row[2])), row[3] == Value(true)};
-  const List& facts = found->back().rows.at(0);
-  auto shape = std::make_shared<Shape>();
-  shape->id = relation.id;
-  shape->database = facts[0].to_text();
-  shape->schema = relation.schema;
-  shape->table = relation.name;
-  shape->name = relation.schema + "." + relation.name;
-  shape->topic = topic_of(options.topic_prefix + "." + shape->name);
-  shape->source_json = R"("name":)" + to_json(options.topic_prefix) + R"(,"db":)" +
-                       to_json(shape->database) + R"(,"schema":)" + to_json(shape->schema) +
-                       R"(,"table":)" + to_json(shape->table);
-  for (size_t i = 0; i < relation.columns.size(); ++i) {
-    const std::string& name = relation.columns[i];
-    Type type = types[relation.types[i]];
-    type.modifier = std::max(type.modifier, relation.modifiers[i]);
-    shape->columns.push_back({name, to_json(name) + ":", relation.types[i], type,
-                              options.columns.passes(shape->name + "." + name)});
+sql::Command key_command(const sql::WalRelation& relation) {
+  return {kKey, {int64_t{relation.id}}};
+}
+
+void choose_key(const sql::WalRelation& relation, const List& facts, Shape& shape) {
+  shape.key = key_of(relation, list_in(facts[1]));
+}
+
+std::string order_key(const Shape& shape, const List& row) {
+  std::string out = shape.name;
+  if (row.empty()) return out;
+  for (const size_t i : shape.key) {
+    out += '/';
+    for (const char c : row[i].raw()) {
+      if (c == '/' || c == '\\') out += '\\';
+      out += c;
+    }
   }
-  shape->key = key_of(relation, list_in(facts[1]));
-  co_return ShapePtr(std::move(shape));
+  return out.size() <= kOrderKeyMax ? out : shape.name + "/" + call_digest(out);
 }
 
 }  // namespace drom::capture

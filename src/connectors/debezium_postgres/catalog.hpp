@@ -5,30 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "connectors/debezium_postgres/values.hpp"
+#include "connectors/debezium_postgres/shape.hpp"
 #include "drom/sql/database.hpp"
 #include "sql/replication.hpp"
 
 namespace drom::capture {
-
-// The columns of a table at one time, in the order of its rows in the stream or in a load.
-struct Shape {
-  struct Column {
-    std::string name;
-    std::string json_name;  // with quotes and colon
-    uint32_t declared = 0;  // the oid of its type
-    Type type;
-    bool shown = true;
-  };
-  uint32_t id = 0;
-  std::string database, schema, table;
-  std::string name;  // SCHEMA.TABLE
-  std::string topic;
-  std::string source_json;  // the members name, db, schema and table
-  std::vector<Column> columns;
-  std::vector<size_t> key;
-};
-using ShapePtr = std::shared_ptr<const Shape>;
 
 // A captured table as it is now.
 struct Table {
@@ -66,8 +47,11 @@ async<Result<Survey>> survey_tables(sql::Database& database, const Options& opti
 async<Result<Survey>> publish_tables(sql::Database& database, const Options& options);
 sql::Command definition_command(uint32_t table);
 
-async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
-                                 sql::WalRelation relation);
+// For describe(), which runs the command. Its one row begins with the name of the database.
+sql::Command key_command(const sql::WalRelation& relation);
+void choose_key(const sql::WalRelation& relation, const List& facts, Shape& shape);
+// The table and the values of the key. Changes with an equal one keep their order.
+std::string order_key(const Shape& shape, const List& row);
 
 std::string quoted_name(std::string_view name);
 // "(a, b) > ($1::text::integer, $2::text::date)", for the key of `shape`. Empty if it lacks a column.

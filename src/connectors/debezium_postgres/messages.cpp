@@ -21,7 +21,6 @@ using outbox::kColLater;
 using outbox::kColPayload;
 using outbox::kColType;
 
-constexpr size_t kOrderKeyMax = 500;  // it is indexed
 // A held row has body and headers as JSON, and once more with their kinds in this member.
 constexpr std::string_view kExact = "drom.exact";
 
@@ -260,19 +259,6 @@ Result<void> restore_held(List& columns) {
 }
 
 }  // namespace
-
-std::string order_key(const Shape& shape, const List& row) {
-  std::string out = shape.name;
-  if (row.empty()) return out;
-  for (const size_t i : shape.key) {
-    out += '/';
-    for (const char c : row[i].raw()) {
-      if (c == '/' || c == '\\') out += '\\';
-      out += c;
-    }
-  }
-  return out.size() <= kOrderKeyMax ? out : shape.name + "/" + call_digest(out);
-}
 
 void add_messages(const Options& options, Change& change, WallTime now, std::vector<LogRow>& out) {
   if (change.shape) Writer(options, change, now, out).write();

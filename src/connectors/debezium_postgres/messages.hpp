@@ -32,9 +32,6 @@ struct Change {
   std::shared_ptr<const Progress> progress{};
 };
 
-// The table and the values of the key. Changes with an equal one keep their order.
-std::string order_key(const Shape& shape, const List& row);
-
 // Adds none for a skipped change, and up to three for a changed key. Moves from `change`.
 void add_messages(const Options& options, Change& change, WallTime now, std::vector<LogRow>& out);
 

@@ -1,0 +1,36 @@
+// The columns of a captured table, with all that its messages have in common. Event loop thread.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "connectors/debezium_postgres/values.hpp"
+#include "drom/sql/database.hpp"
+#include "sql/replication.hpp"
+
+namespace drom::capture {
+
+// The columns of a table at one time, in the order of its rows in the stream or in a load.
+struct Shape {
+  struct Column {
+    std::string name;
+    std::string json_name;  // with quotes and colon
+    uint32_t declared = 0;  // the oid of its type
+    Type type;
+    bool shown = true;
+  };
+  uint32_t id = 0;
+  std::string database, schema, table;
+  std::string name;  // SCHEMA.TABLE
+  std::string topic;
+  std::string source_json;  // the members name, db, schema and table
+  std::vector<Column> columns;
+  std::vector<size_t> key;
+};
+using ShapePtr = std::shared_ptr<const Shape>;
+
+async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
+                                 sql::WalRelation relation);
+
+}  // namespace drom::capture
