@@ -7,7 +7,7 @@
 #include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/table/log_sql.hpp"
-#include "spi/call_id.hpp"
+#include "spi/load/call_sites.hpp"
 #include "sql/column.hpp"
 
 namespace drom::capture {
