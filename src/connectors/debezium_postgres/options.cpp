@@ -21,6 +21,7 @@ constexpr std::string_view kWithoutEffect =
     "schemaHistoryInternalFileFilename maxBatchSize maxQueueSize maxQueueSizeInBytes pollIntervalMs "
     "heartbeatIntervalMs statusUpdateIntervalMs slotMaxRetries slotRetryDelayMs errorsMaxRetries "
     "snapshotFetchSize snapshotMaxThreads snapshotLockingMode snapshotLockTimeoutMs "
+    "snapshotModeConfigurationBasedSnapshotSchema snapshotModeConfigurationBasedSnapshotOnSchemaError "
     "databaseTcpkeepalive";
 
 std::vector<std::string> decimal_modes() { return {"precise", "double", "string"}; }
@@ -82,9 +83,17 @@ Specs stream_options() {
           "takeOver",
           "The slot is Debezium's: it must exist, and the tables that are captured at the first start count as loaded."),
       enum_option(
-          "snapshotMode", {"initial", "when_needed", "no_data", "never"},
-          "initial loads the rows of each table that is new to the reader. when_needed also loads all tables again when the slot is lost. no_data and never load only on request.",
+          "snapshotMode",
+          {"initial", "when_needed", "always", "initial_only", "no_data", "configuration_based",
+           "never", "exported"},
+          "initial loads the rows of each table that is new to the reader. when_needed also loads all tables again when the slot is lost. always does so at each start too. initial_only loads, and reads no changes. no_data loads only on request. never and exported are earlier names of no_data and initial.",
           "initial"),
+      flag("snapshotModeConfigurationBasedSnapshotData",
+           "With configuration_based: it loads as with always."),
+      flag("snapshotModeConfigurationBasedSnapshotOnDataError",
+           "With configuration_based: it loads all tables when the slot is lost."),
+      flag("snapshotModeConfigurationBasedStartStream",
+           "With configuration_based: it reads changes."),
       flag(
           "truncateBeforeLoad",
           "Each load of a table begins with a truncate, so that a copy loses the rows that are gone."),
@@ -148,6 +157,20 @@ Result<void> read_filter(const Config& config, const std::string& subject, NameF
       patterns->push_back({pattern, std::move(*regex)});
     }
   return {};
+}
+
+void read_snapshot_mode(const Config& config, Options& out) {
+  const std::string mode = config.text("snapshotMode");
+  const bool by_flags = mode == "configuration_based";
+  const auto is_set = [&](const std::string& name) {
+    return by_flags && config.flag("snapshotModeConfigurationBased" + name);
+  };
+  out.loads_at_each_start = mode == "always" || is_set("SnapshotData");
+  out.loads_after_gap =
+      out.loads_at_each_start || mode == "when_needed" || is_set("SnapshotOnDataError");
+  out.loads = by_flags ? out.loads_at_each_start : !is_among(mode, {"no_data", "never"});
+  out.streams = by_flags ? is_set("StartStream") : mode != "initial_only";
+  if (!out.streams) out.publication.clear();
 }
 
 std::string table_of(const std::string& name) {
@@ -254,8 +277,9 @@ Result<Options> read_options(const Config& config) {
   out.publication = config.text("publicationName");
   out.publishes = is_among(config.text("publicationAutocreateMode"), {"filtered", "all_tables"});
   out.takes_over = config.flag("takeOver");
-  out.loads_after_gap = config.text("snapshotMode") == "when_needed";
-  out.loads = out.loads_after_gap || config.text("snapshotMode") == "initial";
+  out.slot_is_named = out.takes_over || config.given("slotName");
+  out.where = config.where();
+  read_snapshot_mode(config, out);
   out.truncates_before_load = config.flag("truncateBeforeLoad");
   out.chunk_rows = static_cast<size_t>(config.integer("incrementalSnapshotChunkSize"));
   out.survey_every = config.duration("signalPollIntervalMs");

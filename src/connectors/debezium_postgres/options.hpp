@@ -46,9 +46,11 @@ struct Options {
   std::string loads_table() const { return table + "_tables"; }
 
   std::string uri;
+  Location where;
   std::string table;  // of the changes that are set aside
   bool create_table = true;
   std::string slot;
+  bool slot_is_named = false;  // by slotName or takeOver
   bool slot_fails_over = false;
   std::string publication;
   bool publishes = true;  // it may create the publication and add tables to it
@@ -56,7 +58,9 @@ struct Options {
   NameFilter schemas, tables, columns;
   std::string skipped;  // of c, u, d and t
 
+  bool streams = true;  // else it only loads, and has neither slot nor publication
   bool loads = true;
+  bool loads_at_each_start = false;
   bool loads_after_gap = false;
   bool truncates_before_load = false;
   size_t chunk_rows = 0;
