@@ -149,6 +149,8 @@ class KafkaExamination {
   }
 
   async<> report_missing(const std::string& topic, int broker, EndpointUse use) {
+    if (options_.creation && use != EndpointUse::source)
+      co_return out_.ok("topic " + topic + " is created before its first record");
     const auto ask = std::bind_front(ask_auto_create, client_.get(), broker);
     const std::string creates = co_await lane_.call(ask);
     const std::string what = "topic " + topic + " does not exist";

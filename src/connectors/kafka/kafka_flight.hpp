@@ -13,6 +13,7 @@ struct Sender::Part {
 
   Flight* flight = nullptr;
   std::string topic;
+  int64_t time_ms = 0;  // 0: now
   std::unique_ptr<Error> error;
   size_t outstanding = 0;
   // Of the last record.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/jaas.hpp"
 #include "config/option_value.hpp"
 
 namespace drom::kafka {
@@ -66,22 +67,6 @@ Result<void> read_stores(const Config& config, Settings& out) {
 }
 
 }  // namespace
-
-std::optional<std::string> jaas_value(std::string_view text, std::string_view name) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  for (size_t at = 0; (at = text.find('=', at)) != std::string_view::npos;) {
-    const std::string_view before = text.substr(0, text.find_last_not_of(" \t=", at) + 1);
-    const bool wanted = before.substr(before.find_last_of(kBlanks) + 1) == name;
-    at = std::min(text.find_first_not_of(kBlanks, at + 1), text.size());
-    const bool quoted = at < text.size() && (text[at] == '"' || text[at] == '\'');
-    const std::string_view ends = quoted ? text.substr(at++, 1) : " \t\r\n;";
-    std::string value;
-    for (; at < text.size() && ends.find(text[at]) == std::string_view::npos; ++at)
-      value += text[quoted && text[at] == '\\' && at + 1 < text.size() ? ++at : at];
-    if (wanted) return value;
-  }
-  return std::nullopt;
-}
 
 std::vector<OptionSpec> camels_login_options() {
   return {

@@ -8,8 +8,6 @@ namespace drom::kafka {
 inline constexpr const char* kBearer = "OAUTHBEARER";
 
 std::vector<OptionSpec> camels_login_options();
-// The value of `name="..."` in `Module required name="..." other='...';`.
-std::optional<std::string> jaas_value(std::string_view text, std::string_view name);
 
 struct Login {
   std::string protocol, mechanism;

@@ -174,6 +174,27 @@ Result<Settings> additional(const Reader& r, const Config& config,
   return out;
 }
 
+Result<void> take_topic_creation(Settings& more, Options& out) {
+  constexpr std::string_view kPrefix = "topic.creation.default.";
+  TopicCreation creation;
+  for (const auto& [name, value] : more) {
+    if (!name.starts_with(kPrefix)) continue;
+    const std::string setting = name.substr(kPrefix.size());
+    int& count = setting == "partitions" ? creation.partitions : creation.replicas;
+    if (setting != "partitions" && setting != "replication.factor")
+      creation.settings.emplace_back(setting, value);
+    else if (!to_number(value, count) || count == 0 || count < -1)
+      return Error(ErrorKind::config, name + " cannot be '" + value + "'",
+                   "write a number from 1 on, or -1 for the broker's default");
+  }
+  if (std::erase_if(more, [&](const auto& one) { return one.first.starts_with(kPrefix); }) == 0)
+    return {};
+  out.creation = std::move(creation);
+  // The broker would create it with other settings.
+  out.producer_settings.emplace_back("allow.auto.create.topics", "false");
+  return {};
+}
+
 Result<SeekTo> read_seek(const std::string& text) {
   SeekTo out;
   if (text.empty()) return out;
@@ -270,6 +291,7 @@ Result<void> read_producer(const Reader& r, const Config& config, const Delivery
   out.key = config.expression("key");
   out.partition = config.expression("partitionKey");
   out.topic = config.expression("overrideTopic");
+  out.timestamp = config.expression("overrideTimestamp");
   if (out.assigned.size() == 1) out.fixed_partition = out.assigned.front();
   out.record_metadata = config.flag("recordMetadata");
   out.empty_for_null = config.text("nullBody") == "empty";
@@ -360,6 +382,7 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
   out.consumer_settings = out.producer_settings = common_settings(r, tls, *login);
   consumer_settings(r, config, out.consumer_settings);
   producer_settings(r, delivery, out, out.producer_settings);
+  if (Result<void> read = take_topic_creation(*more, out); !read) return read.error();
   const auto is_serde = [](const auto& setting) { return is_serde_setting(setting.first); };
   std::ranges::copy_if(*more, std::back_inserter(out.serde_settings), is_serde);
   std::erase_if(*more, is_serde);

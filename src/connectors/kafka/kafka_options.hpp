@@ -43,6 +43,13 @@ struct Warning {
   std::string hint;
 };
 
+// -1 stands for the broker's default.
+struct TopicCreation {
+  int partitions = -1;
+  int replicas = -1;
+  Settings settings;
+};
+
 struct Options {
   std::string uri;  // for texts and metrics
   std::vector<std::string> topics;
@@ -78,6 +85,8 @@ struct Options {
   ExpressionPtr key;
   ExpressionPtr partition;
   ExpressionPtr topic;
+  ExpressionPtr timestamp;
+  std::optional<TopicCreation> creation;
   std::optional<int32_t> fixed_partition;
   bool record_metadata = false;
   bool empty_for_null = false;

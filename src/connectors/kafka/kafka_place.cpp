@@ -1,4 +1,5 @@
-// Chooses the topic, the key and the partition of a message.
+// Chooses the topic, the key, the time and the partition of a message.
+#include "base/to_number.hpp"
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_sender.hpp"
 
@@ -14,6 +15,20 @@ const Value* partition_header(const Headers& headers) {
   return nullptr;
 }
 
+// 0 for no value. A time without a zone is in UTC.
+Result<int64_t> record_time_ms(const Result<Value>& value, const std::string& uri) {
+  if (!value) return value.error();
+  const std::string text = value->to_text();
+  int64_t out = 0;
+  if (!text.empty() && !to_number(text, out)) {
+    const Result<WallTime> time = parse_iso8601(text);
+    out = time ? time->time_since_epoch() / milliseconds(1) : -1;
+  }
+  if (out >= 0) return out;
+  return Error(ErrorKind::data, uri + ": overrideTimestamp gives '" + text + "'",
+               "it must give a time from 1970 on, its milliseconds, or nothing");
+}
+
 }  // namespace
 
 Result<Sender::Place> Sender::place_of(const Exchange& exchange, const Options& target,
@@ -26,6 +41,12 @@ Result<Sender::Place> Sender::place_of(const Exchange& exchange, const Options& 
     if (const Result<void> legal = check_topic(out.topic); !legal)
       return Error(ErrorKind::data, target.uri + ": " + legal.error().what,
                    "letters, digits, '.', '_' and '-' are allowed");
+  }
+  if (target.timestamp) {
+    const Result<int64_t> time_ms =
+        record_time_ms(target.timestamp->evaluate(exchange, scope.eval()), target.uri);
+    if (!time_ms) return time_ms.error();
+    out.time_ms = *time_ms;
   }
   if (target.key) {
     Result<Value> key = target.key->evaluate(exchange, scope.eval());

@@ -1,5 +1,6 @@
 #include "connectors/kafka/kafka_renewals.hpp"
 
+#include "base/jaas.hpp"
 #include "config/option_value.hpp"
 #include "connectors/kafka/kafka_layers.hpp"
 #include "connectors/kafka/kafka_login.hpp"

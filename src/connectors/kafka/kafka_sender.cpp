@@ -45,6 +45,7 @@ Result<void> Sender::open() {
   if (!made) return made.error();
   client_ = std::move(*made);
   broken_ = closing_ = worked_ = false;
+  creations_ = 0;
   trouble_.reset();
   tasks_.spawn(uri_, pump());
   return {};
@@ -92,14 +93,18 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
       part.error = std::make_unique<Error>(std::move(place.error()));
       continue;
     }
-    auto& [chosen, key, partition] = places.emplace_back(std::move(*place));
+    auto& [chosen, key, partition, time_ms] = places.emplace_back(std::move(*place));
     part.topic = std::move(chosen);
+    part.time_ms = time_ms;
+    if (target.creation && may_be_missing(part.topic_or(target)))
+      co_await create_topic(part.topic_or(target), *target.creation);
     const Value& body = message->body;
     const List* const list = body.as_list();
     if (list && records.empty()) records.reserve(list->size());
     const List* const keys = key.as_list();
     HeadersPtr headers = to_headers(*message);
-    if (headers && !records.empty()) co_await put(records, target);  // preserves the order
+    if (!headers && time_ms != 0) headers.reset(rd_kafka_headers_new(0));  // a batch has no times
+    if (headers && !records.empty()) co_await put(records, target);        // preserves the order
     const size_t count = list ? list->size() : 1;
     for (size_t at = 0; at < count && !part.error; ++at) {
       const std::string_view record_key = label_form(keys ? (*keys)[at] : key, texts);
@@ -175,7 +180,7 @@ bool Sender::try_put(const rd_kafka_message_t& record, HeadersPtr& headers, cons
 // librdkafka owns the headers once it accepts the record.
 rd_kafka_resp_err_t Sender::produce(Topic& to, const rd_kafka_message_t& record,
                                     HeadersPtr& headers) {
-  rd_kafka_vu_t fields[7] = {};
+  rd_kafka_vu_t fields[8] = {};
   fields[0].vtype = RD_KAFKA_VTYPE_RKT;
   fields[0].u.rkt = to.handle;
   fields[1].vtype = RD_KAFKA_VTYPE_PARTITION;
@@ -188,9 +193,11 @@ rd_kafka_resp_err_t Sender::produce(Topic& to, const rd_kafka_message_t& record,
   fields[4].u.mem = {record.payload, record.len};
   fields[5].vtype = RD_KAFKA_VTYPE_HEADERS;
   fields[5].u.headers = headers.get();
-  fields[6].vtype = RD_KAFKA_VTYPE_KEY;
-  fields[6].u.mem = {record.key, record.key_len};
-  rd_kafka_error_t* const error = rd_kafka_produceva(client_->get(), fields, record.key ? 7 : 6);
+  fields[6].vtype = RD_KAFKA_VTYPE_TIMESTAMP;
+  fields[6].u.i64 = static_cast<Part*>(record._private)->time_ms;
+  fields[7].vtype = RD_KAFKA_VTYPE_KEY;
+  fields[7].u.mem = {record.key, record.key_len};
+  rd_kafka_error_t* const error = rd_kafka_produceva(client_->get(), fields, record.key ? 8 : 7);
   const rd_kafka_resp_err_t answer = rd_kafka_error_code(error);
   if (error) rd_kafka_error_destroy(error);
   if (!answer) (void)headers.release();
@@ -285,6 +292,7 @@ void Sender::handle_event(rd_kafka_event_t* event) {
       break;
     }
     case RD_KAFKA_EVENT_ERROR: on_trouble(event); break;
+    case RD_KAFKA_EVENT_CREATETOPICS_RESULT: on_created(event); break;
     default: break;
   }
 }

@@ -53,12 +53,14 @@ class Sender {
     // A record was delivered. A broker that has just started can briefly report the topic as
     // unknown; librdkafka then drops queued records and refuses more until the next refresh.
     bool exists = false;
+    SteadyTime create_at{};  // of the next attempt, at the earliest
   };
   // Where the records of an exchange go.
   struct Place {
     std::string topic;  // empty: that of the URI
     Value key;
     int32_t partition = RD_KAFKA_PARTITION_UA;
+    int64_t time_ms = 0;  // 0: now
   };
   // In librdkafka's format, with the Part in `_private`.
   using Records = std::vector<rd_kafka_message_t>;
@@ -73,6 +75,9 @@ class Sender {
   bool took(Topic& to, const rd_kafka_message_t& record, rd_kafka_resp_err_t answer);
   Topic& topic(std::string_view name);
   Topic& topic_of(const rd_kafka_message_t& record);
+  bool may_be_missing(const std::string& name) const;
+  async<> create_topic(const std::string& name, const TopicCreation& creation);
+  void on_created(rd_kafka_event_t* event);
   void forget_topics();
   async<> pump();
   void handle_event(rd_kafka_event_t* event);
@@ -100,6 +105,7 @@ class Sender {
   bool reopening_ = false;
   SteadyTime warn_at_{};  // of missing reports, at the earliest
   size_t users_ = 0;
+  size_t creations_ = 0;                        // requests for a topic without an answer
   std::vector<std::unique_ptr<Alarm>> alarms_;  // pooled for reuse
   size_t outstanding_ = 0;                      // records without a report
   bool worked_ = false;                         // a broker has acknowledged something

@@ -228,6 +228,11 @@ std::vector<OptionSpec> producer_options() {
        .doc = "The topic of each message; if it is empty, that of the URI. Faster than toD, which "
               "sends one message at a time.",
        .example = "${header.topic}"},
+      {.name = "overrideTimestamp",
+       .type = OptionType::expression,
+       .doc =
+           "The time of each record, also as milliseconds since 1970; if it is empty, that of the send.",
+       .example = "${header[outbox.createdAt]}"},
       choice("nullBody", "What a message without a body becomes: a tombstone or an empty record.",
              "tombstone", {"tombstone", "empty"}),
       for_both(flag(
