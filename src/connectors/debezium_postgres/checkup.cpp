@@ -1,6 +1,7 @@
 #include "connectors/debezium_postgres/checkup.hpp"
 
 #include "base/text.hpp"
+#include "config/guesses.hpp"
 #include "connectors/debezium_postgres/loader.hpp"
 #include "connectors/debezium_postgres/slot.hpp"
 #include "connectors/debezium_postgres/source.hpp"
@@ -27,7 +28,7 @@ std::vector<sql::TableNeed> needs_of(const sql::Database& database, const Option
   out[1].ddl = outbox::own_table_ddl(database.dialect(), options.table);
   out[2].ddl = source_ddl(options);
   out[2].rights = {"SELECT", "INSERT", "DELETE", "TRUNCATE"};
-  out[2].grant = "ALTER ROLE {0} REPLICATION;\n";
+  if (options.streams) out[2].grant = "ALTER ROLE {0} REPLICATION;\n";
   return out;
 }
 
@@ -48,23 +49,44 @@ async<> check_may_publish(sql::Database& database, const Options& options, const
     out.ok("the start runs: " + survey.publish);
 }
 
+std::optional<Error> slot_gap(const Options& options, const SlotFacts& facts) {
+  if (facts.gap() == outbox::SlotGap::none) return std::nullopt;
+  return gap_error(options, facts, facts.gap(), facts.is_unusable());
+}
+
+// As at the start, `drom.strict` and `suppressWarnings` apply.
+void check_adoption(const EvalEnv& env, const Options& options, const SlotFacts& facts,
+                    Findings& out) {
+  const std::optional<Error> doubt = adoption(options, facts);
+  if (!doubt) return;
+  Diagnostics found;
+  found.warning(code_of(Guess::unsafe_combination), options.where, doubt->what, doubt->hint);
+  Guesses::of(env).judge(found);
+  std::ranges::move(found.take_items(), std::back_inserter(out.problems));
+}
+
 async<> examine(BuildContext& context, sql::Database& database, Options options, Findings& out) {
   const auto tables = sql::table_check(context, database, needs_of(database, options));
   co_await tables(out);
-  const List server = co_await outbox::check_cdc_server(database, kScheme, out);
-  if (server.empty()) co_return;
+  if (options.streams) {
+    const List server = co_await outbox::check_cdc_server(database, kScheme, out);
+    if (server.empty()) co_return;
+  }
   const Result<Survey> survey = co_await survey_tables(database, options);
   if (!survey) co_return out.skip("the tables: " + survey.error().what);
   for (const Error& one : survey->problems) out.error(ailment::kSetting, one.what, one.hint);
   for (const Error& one : survey->warnings) out.warning(ailment::kMissing, one.what, one.hint);
   if (!survey->tables.empty())
-    out.ok("captures " + counted(survey->tables.size(), "published table"));
+    out.ok("captures " +
+           counted(survey->tables.size(), options.streams ? "published table" : "table"));
   if (!survey->publish.empty()) co_await check_may_publish(database, options, *survey, out);
+  if (!options.streams) co_return;
   const Result<SlotFacts> facts = co_await read_slot(database, options);
   if (!facts) co_return out.skip("the replication slot: " + facts.error().what);
   const std::optional<Error> gap = slot_gap(options, *facts);
-  if (const std::optional<Error> foreign = foreign_slot(options, *facts))
-    out.error(ailment::kSetting, foreign->what, foreign->hint);
+  check_adoption(context.shard().env, options, *facts, out);
+  if (const Error foreign = foreign_slot(options); facts->slot && facts->slot->foreign)
+    out.error(ailment::kSetting, foreign.what, foreign.hint);
   else if (gap && options.loads_after_gap)
     out.warning(ailment::kSetting, gap->what, "the start loads all tables again");
   else if (gap)
@@ -90,10 +112,11 @@ DoctorCheck capture_check(BuildContext& context, sql::Database& database, const 
 
 async<Result<void>> add_slot_status(sql::Database& database, Clock& clock, const Options& options,
                                     work::Counts& counts) {
+  if (!options.streams) co_return Result<void>();
   const Result<SlotFacts> facts = co_await read_slot(database, options);
   if (!facts) co_return facts.error();
   if (const std::optional<Error> gap = slot_gap(options, *facts)) counts.trouble = gap->message();
-  if (!facts->slot || !facts->checkpoint) co_return Result<void>();
+  if (!facts->slot || !facts->has_read_slot()) co_return Result<void>();
   const Result<sql::Rows> loading = co_await database.execute(loading_query(options), List());
   if (!loading) co_return loading.error();
   sql::DatabaseClock time(database, clock);

@@ -1,18 +1,49 @@
 #include "connectors/debezium_postgres/slot.hpp"
 
 #include "connectors/debezium_postgres/loader.hpp"
+#include "expr/guess.hpp"
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
 
 namespace drom::capture {
 namespace {
 
-async<Result<void>> run_guarded(sql::Database& database, sql::Command guard,
-                                std::vector<sql::Command> commands) {
-  commands.insert(commands.begin(), std::move(guard));
-  const Result<std::vector<sql::Rows>> done = co_await database.execute_all(std::move(commands));
-  if (!done) co_return done.error();
-  co_return Result<void>();
+// Two signs show a restore without the column `system`. Each checkpoint has a transaction of its
+// own, and a restore writes all in one. And the horizon of a slot passes the transaction of a
+// checkpoint only when the slot has passed its position.
+constexpr const char* kLastMark = R"(SELECT m.lsn::text, m.s1, m.last_id, m.system,
+  m.xmin = (SELECT xmin FROM {0} ORDER BY serial DESC OFFSET 1 LIMIT 1) OR EXISTS (SELECT FROM pg_replication_slots AS s
+    WHERE s.slot_name = m.s1 AND s.confirmed_flush_lsn <= m.lsn AND age(s.catalog_xmin) < age(m.xmin))
+FROM {0} AS m ORDER BY serial DESC LIMIT 1)";
+
+constexpr const char* kLogOfMarks =
+    R"(SELECT oid::bigint, left(pg_walfile_name(pg_current_wal_lsn()), 8),
+  pg_current_wal_insert_lsn()::text, format('%s.%I', relnamespace::regnamespace, relname), EXISTS (SELECT FROM {0})
+FROM pg_class WHERE oid = $1::text::regclass)";
+
+// Empty if the server does not tell this user.
+async<Result<std::string>> system_identifier(sql::Database& database) {
+  const Result<sql::Rows> rows =
+      co_await database.execute("SELECT system_identifier::text FROM pg_control_system()", List());
+  if (rows) co_return rows->rows.at(0).at(0).to_text();
+  const std::string& state = rows.error().type;
+  if (state.starts_with("42") || state.starts_with("0A")) co_return std::string();
+  co_return rows.error();
+}
+
+const char* cause_of(outbox::SlotGap gap) {
+  switch (gap) {
+    case outbox::SlotGap::missing: return "does not exist, as after a failover or a restore";
+    case outbox::SlotGap::lost:
+      return "can no longer be read (max_slot_wal_keep_size, or a younger publication)";
+    case outbox::SlotGap::other_history:
+      return "does not continue the checkpoint, which is of another server or a restored dump";
+    default: return "has been read by another program or made anew";
+  }
+}
+
+std::string drop_statement(const Options& options) {
+  return "SELECT pg_drop_replication_slot('" + options.slot + "');";
 }
 
 }  // namespace
@@ -24,23 +55,33 @@ async<Result<SlotFacts>> read_slot(sql::Database& database, const Options& optio
   if (!slot) co_return slot.error();
   SlotFacts out;
   out.slot = *slot;
-  const Result<bool> has_marks = co_await sql::table_exists(database, options.marks());
-  if (!has_marks) co_return has_marks.error();
-  if (!*has_marks) co_return out;
-  const std::string query =
-      "SELECT lsn::text, s1, last_id FROM " + options.marks() + " ORDER BY serial DESC LIMIT 1";
-  const Result<sql::Rows> last = co_await database.execute(query, List());
-  if (!last) co_return last.error();
-  for (const List& row : last->rows) {
-    out.checkpoint = sql::parse_lsn(row[0].raw());
-    out.checkpoint_slot = row[1].to_text();
+  out.must_exist = options.takes_over;
+  const Result<bool> has_tables = co_await sql::table_exists(database, options.loads_table());
+  if (!has_tables) co_return has_tables.error();
+  if (!*has_tables) co_return out;
+  const Result<std::string> system = co_await system_identifier(database);
+  if (!system) co_return system.error();
+  std::vector<sql::Command> commands;
+  commands.push_back({sql::fill_arguments(kLastMark, {options.marks()}), {}});
+  commands.push_back(
+      {sql::fill_arguments(kLogOfMarks, {options.loads_table()}), {options.marks()}});
+  const Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));
+  if (!found) co_return found.error();
+  const List& server = found->back().rows.at(0);
+  out.history = {*system, server[0].to_text(), server[1].to_text()};
+  out.log_end = sql::parse_lsn(server[2].raw()).value_or(0);
+  out.marks = server[3].to_text();
+  out.has_begun = server[4] == Value(true) && found->front().rows.empty();
+  for (const List& row : found->front().rows) {
+    if (const std::optional<sql::Lsn> lsn = sql::parse_lsn(row[0].raw()))
+      out.checkpoint = SlotFacts::Checkpoint{*lsn, outbox::ServerHistory::parse(row[3].raw()),
+                                             row[1].raw() != options.slot, row[4] == Value(true)};
     out.checkpoint_time = WallTime(milliseconds(sql::integer(row[2])));
   }
   co_return out;
 }
 
-std::optional<Error> foreign_slot(const Options& options, const SlotFacts& facts) {
-  if (!facts.slot || !facts.slot->foreign) return std::nullopt;
+Error foreign_slot(const Options& options) {
   return Error(
       ErrorKind::config,
       "replication slot " + options.slot +
@@ -48,73 +89,97 @@ std::optional<Error> foreign_slot(const Options& options, const SlotFacts& facts
       "choose another slotName; `drom import-debezium` prints the steps to leave another plugin");
 }
 
-std::optional<Error> slot_gap(const Options& options, const SlotFacts& facts) {
-  const std::optional<outbox::SlotState>& slot = facts.slot;
-  std::string why, cure = "DELETE FROM " + options.marks() + ";";
-  if (!slot && (facts.checkpoint || options.takes_over))
-    why = "does not exist, as after a failover or a restore";
-  else if (slot && slot->lost && slot->active_pid == 0)
-    why = "can no longer be read (max_slot_wal_keep_size, or a younger publication)";
-  else if (slot && facts.checkpoint &&
-           (slot->confirmed > *facts.checkpoint || facts.checkpoint_slot != options.slot))
-    why = "has been read by another program or made anew";
-  else
-    return std::nullopt;
-  if (!slot || slot->lost)
-    cure += " SELECT pg_create_logical_replication_slot('" + options.slot + "', 'pgoutput');";
-  if (slot && slot->lost) cure = "SELECT pg_drop_replication_slot('" + options.slot + "'); " + cure;
+// The cure can run as one transaction, which cannot create a slot once it has written.
+Error gap_error(const Options& options, const SlotFacts& facts, outbox::SlotGap gap,
+                bool unusable) {
+  std::string cure = unusable ? " " + drop_statement(options) : "";
+  if (!facts.slot || unusable)
+    cure += " SELECT pg_create_logical_replication_slot('" + options.slot + "', 'pgoutput'" +
+            (options.slot_fails_over ? ", failover => true);" : ");");
+  if (facts.checkpoint) cure += " DELETE FROM " + facts.marks + ";";
   return Error(
       ErrorKind::config,
-      "changes can be missing, because replication slot " + options.slot + " " + why,
-      "set snapshotMode=when_needed to load all tables again, or go on without those changes: " +
+      "changes can be missing, because replication slot " + options.slot + " " + cause_of(gap),
+      "set snapshotMode=when_needed to load all tables again, or go on without those changes:" +
           cure);
 }
 
-async<Result<ReadySlot>> prepare_slot(sql::Database& database, Log& log, const Options& options,
-                                      sql::Command guard, bool unreadable) {
-  Result<SlotFacts> facts = co_await read_slot(database, options);
+Error stream_error(const Options& options, Error error) {
+  if (error.kind == ErrorKind::not_connected) return error;
+  error.what = "the server cannot send the next change of replication slot " + options.slot + ": " +
+               error.what;
+  error.hint =
+      "the server's log names the change; if the cause is in its data, correct the row, stop the route, run " +
+      drop_statement(options) + " and start with snapshotMode=when_needed";
+  return error;
+}
+
+std::optional<Error> adoption(const Options& options, const SlotFacts& facts) {
+  if (options.slot_is_named || !facts.slot || facts.slot->foreign || facts.has_begun ||
+      facts.has_read_slot())
+    return std::nullopt;
+  return Error(
+      ErrorKind::config,
+      "replication slot " + options.slot +
+          " was not made by this route, which has no slotName: it takes the changes from the slot's owner, and can alter publication " +
+          options.publication,
+      "give the route a slotName and publicationName of its own, or write slotName=" +
+          options.slot + " or takeOver=true to read this slot");
+}
+
+Result<void> allow_adoption(const EvalEnv& env, const Options& options, const SlotFacts& facts) {
+  const std::optional<Error> doubt = adoption(options, facts);
+  if (!doubt) return {};
+  Result<void> allowed =
+      guessed({env, {}, {}}, Guess::unsafe_combination, doubt->what, doubt->hint, options.where);
+  if (!allowed) allowed.error().kind = ErrorKind::config;
+  return allowed;
+}
+
+async<Result<void>> check_server(sql::Database& database, const EvalEnv& env,
+                                 const Options& options) {
+  const Result<List> server = co_await outbox::read_cdc_server(database);
+  if (!server) co_return server.error();
+  for (const Error& problem : outbox::cdc_server_problems(*server, kScheme)) co_return problem;
+  if (options.slot_is_named) co_return Result<void>();
+  const Result<SlotFacts> facts = co_await read_slot(database, options);
   if (!facts) co_return facts.error();
-  if (const std::optional<Error> foreign = foreign_slot(options, *facts)) co_return *foreign;
-  std::optional<outbox::SlotState>& slot = facts->slot;
-  std::vector<sql::Command> commands;
-  if (slot && slot->active_pid != 0) {
-    const Error busy(ErrorKind::transient,
-                     "process " + std::to_string(slot->active_pid) +
-                         " of the server reads replication slot " + options.slot,
-                     "stop the connector whose slot it is, or choose another slotName");
-    if (!facts->checkpoint) co_return busy;
-    // It serves a process that has lost the lease.
-    commands.push_back({"SELECT pg_terminate_backend($1::integer)", {slot->active_pid}});
-    const Result<void> ended =
-        co_await run_guarded(database, std::move(guard), std::move(commands));
-    co_return ended ? busy : ended.error();
+  co_return allow_adoption(env, options, *facts);
+}
+
+async<Result<void>> carry_out(sql::Database& database, Log& log, const Options& options,
+                              sql::Command guard, const SlotFacts& facts, outbox::SlotPlan plan) {
+  using Action = outbox::SlotPlan::Action;
+  if (plan.action == Action::refuse) co_return foreign_slot(options);
+  if (plan.action == Action::stop) co_return gap_error(options, facts, plan.gap, plan.unusable);
+  Result<void> done;
+  if (plan.action == Action::wait || plan.action == Action::evict) {
+    const int64_t pid = facts.slot->active_pid;
+    if (plan.action == Action::evict) done = co_await outbox::end_reader(database, guard, pid);
+    if (!done) co_return done;
+    co_return Error(
+        ErrorKind::transient,
+        "process " + std::to_string(pid) + " of the server reads replication slot " + options.slot,
+        "stop the connector whose slot it is, or choose another slotName");
   }
-  if (slot) slot->lost = slot->lost || unreadable;
-  if (const std::optional<Error> gap = slot_gap(options, *facts)) {
-    if (!options.loads_after_gap) co_return *gap;
-    log.error(options.uri, gap->what + "; all tables are loaded again");
-    commands.push_back(request_loads(options));
+  if (plan.forked)
+    log.warn(
+        options.uri,
+        "replication slot " + options.slot +
+            " goes on after a failover or recovery; if that has undone changes that were sent, load the tables again");
+  if (plan.reloads) {
+    log.error(options.uri, gap_error(options, facts, plan.gap, plan.unusable).what +
+                               "; all tables are loaded again");
+    std::vector<sql::Command> commands(1, request_loads(options));
     commands.push_back({"DELETE FROM " + options.marks(), {}});
-    const Result<void> requested = co_await run_guarded(database, guard, std::move(commands));
-    if (!requested) co_return requested.error();
-    facts->checkpoint.reset();
+    done = co_await outbox::run_guarded(database, guard, std::move(commands));
   }
-  if (slot && !slot->lost) co_return ReadySlot{slot->confirmed, facts->checkpoint.has_value()};
-  if (slot) {
-    std::vector<sql::Command> drop(
-        1, sql::Command{"SELECT pg_drop_replication_slot($1::name)::text", {options.slot}});
-    const Result<void> dropped = co_await run_guarded(database, std::move(guard), std::move(drop));
-    if (!dropped) co_return dropped.error();
-  }
+  if (done && plan.action == Action::replace)
+    done = co_await outbox::drop_slot(database, guard, options.slot);
+  if (!done || plan.action == Action::open) co_return done;
   log.info(options.uri,
            "creates replication slot " + options.slot + ", which waits for the open transactions");
-  const Result<void> made =
-      co_await outbox::create_slot(database, options.slot, options.slot_fails_over);
-  if (!made) co_return made.error();
-  facts = co_await read_slot(database, options);
-  if (!facts) co_return facts.error();
-  if (!facts->slot) co_return Error(ErrorKind::transient, "the new slot is gone");
-  co_return ReadySlot{facts->slot->confirmed, false};
+  co_return co_await outbox::create_slot(database, options.slot, options.slot_fails_over);
 }
 
 }  // namespace drom::capture

@@ -1,32 +1,39 @@
-// Makes the replication slot ready, and never passes over a gap between the checkpoint and the slot.
+// Reads the facts on which outbox::SlotReader decides, carries out its plans, and words its errors.
 // Event loop thread.
 #pragma once
 
 #include "connectors/debezium_postgres/options.hpp"
+#include "drom/expr/expression.hpp"
 #include "outbox/table/cdc_slot.hpp"
 
 namespace drom::capture {
 
-struct SlotFacts {
-  std::optional<outbox::SlotState> slot;
-  std::optional<sql::Lsn> checkpoint;  // the last one; unset if the route has never read
-  std::string checkpoint_slot;
+struct SlotFacts : outbox::SlotFacts {
   WallTime checkpoint_time{};  // of the commit at its place
+  std::string marks;           // the table of checkpoints, with its schema
+  // The reader has no checkpoint, but has entered its tables, as it does before it makes a slot.
+  bool has_begun = false;
 };
 async<Result<SlotFacts>> read_slot(sql::Database& database, const Options& options);
 
-// Why the slot does not have all changes since the checkpoint, with the cures.
-std::optional<Error> slot_gap(const Options& options, const SlotFacts& facts);
-// The same for a slot of another plugin or database, which no load mends.
-std::optional<Error> foreign_slot(const Options& options, const SlotFacts& facts);
+// With the cures. `unusable`: the slot has to be dropped.
+Error gap_error(const Options& options, const SlotFacts& facts, outbox::SlotGap gap, bool unusable);
+// For a slot of another plugin or database, which no load mends.
+Error foreign_slot(const Options& options);
+// Adds the slot and the cure to an error with which the server has ended the stream.
+Error stream_error(const Options& options, Error error);
 
-struct ReadySlot {
-  sql::Lsn begins = 0;
-  bool continues = false;  // from the checkpoint
-};
-// For the holder of the lease, whose `guard` fences the writes. An error of kind config lasts until
-// an operator acts. `unreadable`: the server has refused to decode from the slot's position.
-async<Result<ReadySlot>> prepare_slot(sql::Database& database, Log& log, const Options& options,
-                                      sql::Command guard, bool unreadable);
+// The warning if only the default name leads to a slot that somebody else has made.
+std::optional<Error> adoption(const Options& options, const SlotFacts& facts);
+// Reports that as a guess, which fails in a strict project.
+Result<void> allow_adoption(const EvalEnv& env, const Options& options, const SlotFacts& facts);
+// Whether the route may stream from this server. It changes nothing.
+async<Result<void>> check_server(sql::Database& database, const EvalEnv& env,
+                                 const Options& options);
+
+// All of the plan but the opening of a stream. `guard` fences the writes. An error of kind config
+// lasts until an operator acts.
+async<Result<void>> carry_out(sql::Database& database, Log& log, const Options& options,
+                              sql::Command guard, const SlotFacts& facts, outbox::SlotPlan plan);
 
 }  // namespace drom::capture

@@ -14,9 +14,9 @@ namespace drom::capture {
 namespace {
 
 using outbox::Checkpoints;
+using outbox::SlotReader;
 
 constexpr Backoff kRetry{milliseconds(100), 2, milliseconds(2000)};
-constexpr milliseconds kPatience{2000};  // an error that lasts longer is reported
 constexpr milliseconds kWait{1000};
 constexpr milliseconds kShortWait{20};
 constexpr milliseconds kIdlePlaceEvery{5000};  // a checkpoint without rows only frees the log
@@ -43,28 +43,29 @@ class CaptureSource final : public outbox::LogSource {
         board_(board),
         log_options_(std::move(log)) {
     const auto read = [this](Samples& out, const Labels& labels, int) {
-      if (!slot_) return;
-      out.add(
-          labels,
-          {{"drom_capture_lag_seconds", "Age of the oldest change that is read and not delivered.",
-            lag()},
-           {"drom_capture_lag_bytes", "Write-ahead log behind the confirmed position of the slot.",
-            slot_->behind},
-           {"drom_capture_retained_bytes", "Write-ahead log that the server keeps for the slot.",
-            slot_->lag},
-           {"drom_capture_tables_loading", "Tables whose load has not ended.", loader_->pending()},
-           {"drom_capture_problems",
-            "Tables that are not captured, and other faults of the publication.",
-            survey_.problems.size()}});
+      if (!loader_ || (options_.streams ? !slot_ : generation_ == 0)) return;
+      const outbox::SlotState slot = slot_.value_or(outbox::SlotState());
+      out.add(labels, {{"drom_capture_lag_seconds",
+                        "Age of the oldest change that is read and not delivered.", lag()},
+                       {"drom_capture_lag_bytes",
+                        "Write-ahead log behind the confirmed position of the slot.", slot.behind},
+                       {"drom_capture_retained_bytes",
+                        "Write-ahead log that the server keeps for the slot.", slot.lag},
+                       {"drom_capture_tables_loading", "Tables whose load has not ended.",
+                        loader_->pending()},
+                       {"drom_capture_problems",
+                        "Tables that are not captured, and other faults of the publication.",
+                        survey_.problems.size()}});
     };
     board_.add(this, {.labels = {{"source", options.uri}}, .read = read});
   }
   ~CaptureSource() override { board_.remove(this); }
 
   async<Result<void>> open() override {
-    const Result<List> server = co_await outbox::read_cdc_server(database_);
-    if (!server) co_return server.error();
-    for (const Error& problem : outbox::cdc_server_problems(*server, kScheme)) co_return problem;
+    if (options_.streams) {
+      const Result<void> allowed = co_await check_server(database_, shard_.env, options_);
+      if (!allowed) co_return allowed;
+    }
     Result<Survey> survey = co_await publish_tables(database_, options_);
     if (!survey) co_return survey.error();
     if (survey->problems.empty()) co_return co_await prepare_tables();
@@ -90,7 +91,7 @@ class CaptureSource final : public outbox::LogSource {
     answer.ok = ours.ok();
     answer.token = ours && *ours ? checkpoints_.generation() : 0;
     if (!ours) *failure = ours.error();
-    failed_leases_ = answer.ok ? 0 : failed_leases_ + 1;
+    reader_.lease_answered(answer.ok);
     if (answer.token != generation_) interrupt();
     co_return answer;
   }
@@ -104,9 +105,10 @@ class CaptureSource final : public outbox::LogSource {
       if (one.progress) progress.push_back(store_progress(options_, *one.progress));
       if (one.place.lsn == 0) continue;
       mark.place = one.place;
+      mark.s1 = options_.slot;
+      mark.system = history_;
       mark.last_id = one.time.time_since_epoch() / milliseconds(1);
     }
-    mark.s1 = options_.slot;
     for (Hold& hold : trip.holds) prepare_to_hold(hold.columns);
     trip.read = 0;
     sql::Rows unused;
@@ -115,7 +117,7 @@ class CaptureSource final : public outbox::LogSource {
     if (!answer.ok || trip.serial == 0) co_return answer;
     for (; !passed_.empty() && passed_.front().serial <= serial; passed_.pop_front())
       unsettled_bytes_ -= passed_.front().bytes;
-    if (stream_ && serial > stream_serial_) stream_->confirm(mark.place.lsn);
+    if (reader_.stored(mark.place.lsn)) stream_->confirm(mark.place.lsn);
     stored_ = std::move(mark);
     alarm_->ring();
     co_return answer;
@@ -136,7 +138,7 @@ class CaptureSource final : public outbox::LogSource {
     alarm_->ring();
     if (stream_) stream_->interrupt();
   }
-  const Error* trouble() const override { return trouble_ ? &*trouble_ : nullptr; }
+  const Error* trouble() const override { return trouble_ ? &*trouble_ : reader_.failure(); }
   void describe(outbox::OutboxStats& stats) const override { stats.streaming = stream_ != nullptr; }
 
   async<logs::Rows> next(int64_t token, size_t max) override {
@@ -147,22 +149,24 @@ class CaptureSource final : public outbox::LogSource {
       co_return out;
     }
     if (token != generation_) begin(token);
-    // A stopping server refuses the session for a checkpoint, and waits for it or the stream's end.
-    if (failed_leases_ >= 2) stream_.reset();
+    if (const char* const why = reader_.must_close()) broken(Error(ErrorKind::not_connected, why));
+    if (options_.streams && !stream_) {
+      const Result<void> connected = co_await connect(out);
+      if (!connected) broken(connected.error());
+      co_return out;
+    }
     const Result<void> done = co_await step(max, out);
     if (done) {
-      failures_ = 0;
+      failures_ = {};
       trouble_.reset();
       co_return out;
     }
-    const SteadyTime now = shard_.clock.steady();
-    if (failures_++ == 0) failing_since_ = now;
-    if (done.error().kind == ErrorKind::config || now - failing_since_ >= kPatience) {
+    if (failures_.add(done.error(), shard_.clock.steady())) {
       trouble_ = done.error();
       trouble_->kind = ErrorKind::transient;  // the engine leaves the source open
     }
     survey_at_ = {};
-    if (out.rows.empty() && !out.end) co_await rest(kRetry.full(failures_));
+    if (out.rows.empty() && !out.end) co_await rest(kRetry.full(failures_.count));
     co_return out;
   }
 
@@ -188,7 +192,8 @@ class CaptureSource final : public outbox::LogSource {
     trouble_.reset();
     passed_.clear();
     unsettled_bytes_ = 0;
-    failures_ = 0;
+    failures_ = {};
+    reader_.begin(shard_.clock.steady());
     loader_.emplace(shard_, database_, options_);
     start_at(stored_ ? stored_->place : outbox::StreamPlace());
   }
@@ -202,11 +207,10 @@ class CaptureSource final : public outbox::LogSource {
 
   async<Result<void>> step(size_t max, logs::Rows& out) {
     Result<void> done;
-    if (!stream_) done = co_await connect(out);
-    if (done && (changes_->take_news() || shard_.clock.steady() >= survey_at_))
-      done = co_await survey();
-    if (!done || out.end) co_return done;
-    if (max == 0 || unsettled_bytes_ >= kUnsettledBytesMax) {
+    if (changes_->take_news() || shard_.clock.steady() >= survey_at_) done = co_await survey();
+    if (!done || (options_.streams && !stream_)) co_return done;
+    if (max == 0 || reader_.phase() == SlotReader::Phase::covering ||
+        unsettled_bytes_ >= kUnsettledBytesMax) {
       co_await rest(kWait);
     } else if (queue_.empty() && truncated_.empty()) {
       done = co_await fill();
@@ -216,7 +220,7 @@ class CaptureSource final : public outbox::LogSource {
     // It also repeats a checkpoint whose answer was lost.
     if (const SteadyTime now = shard_.clock.steady();
         now >= place_at_ && out.rows.empty() && !out.end) {
-      const bool drained = queue_.empty() && !changes_->has_events();
+      const bool drained = options_.streams && queue_.empty() && !changes_->has_events();
       out.end = pass(
           {.place = drained ? changes_->place() : outbox::StreamPlace(), .time = changes_->time()});
       place_at_ = now + kIdlePlaceEvery;
@@ -224,27 +228,40 @@ class CaptureSource final : public outbox::LogSource {
     co_return done;
   }
 
-  async<Result<void>> connect(logs::Rows& out) {
-    Result<void> done = co_await survey();  // a slot must be younger than its publication
-    if (!done) co_return done;
-    const Result<ReadySlot> slot = co_await prepare_slot(
-        database_, shard_.log, options_, checkpoints_.guard(), std::exchange(unreadable_, false));
-    if (!slot) co_return slot.error();
-    // Changes that were read from the old slot are still delivered.
-    if (!slot->continues) {
-      std::deque<Change> waiting = std::move(queue_);
-      start_at({slot->begins, 0});
+  void broken(const Error& error) {
+    stream_.reset();
+    reader_.failed(error, shard_.clock.steady());
+    if (reader_.failure()) trouble_.reset();
+  }
 
+  async<Result<void>> connect(logs::Rows& out) {
+    if (const SteadyTime now = shard_.clock.steady(); now < reader_.look_at()) {
+      co_await alarm_->wait(std::chrono::ceil<milliseconds>(reader_.look_at() - now));
+      co_return Result<void>();
+    }
+    const sql::Command guard = checkpoints_.guard();  // of the server whose facts are read
+    const Result<SlotFacts> facts = co_await read_slot(database_, options_);
+    if (!facts) co_return facts.error();
+    Result<void> done = allow_adoption(shard_.env, options_, *facts);
+    if (!done) co_return done;
+    slot_ = facts->slot;
+    const outbox::SlotPlan plan = reader_.plan(*facts);
+    if (plan.proceeds()) done = co_await survey();  // a slot must be younger than its publication
+    if (done) done = co_await carry_out(database_, shard_.log, options_, guard, *facts, plan);
+    if (!done || plan.action != outbox::SlotPlan::Action::open) co_return done;
+    history_ = facts->history.text();
+    // Changes that were read from the old slot are still delivered.
+    if (plan.restart_at) {
+      std::deque<Change> waiting = std::move(queue_);
+      start_at({*plan.restart_at, 0});
       for (Change& change : waiting) change.place = {};
       queue_ = std::move(waiting);
-      stream_serial_ = serial_;
       out.end = pass({.place = changes_->place(), .time = time_.now()});
+      place_at_ = shard_.clock.steady() + kWait;
     }
-    Result<std::unique_ptr<sql::ReplicationStream>> stream = co_await database_.replicate();
-    if (!stream) co_return stream.error();
-    done = co_await (*stream)->start(options_.slot, options_.publication, sql::WalContent::changes);
+    done = co_await outbox::open_stream(database_, reader_, options_.slot, options_.publication,
+                                        sql::WalContent::changes, stream_);
     if (!done) co_return done;
-    stream_ = std::move(*stream);
     changes_->restart();
     shard_.log.info(options_.uri, "reads replication slot " + options_.slot + " from " +
                                       sql::lsn_text(changes_->place().lsn));
@@ -264,21 +281,30 @@ class CaptureSource final : public outbox::LogSource {
         if (!said_.contains(*said.insert(one.message()).first))
           shard_.log.write(level, options_.uri, one.message());
     said_ = std::move(said);
-    const bool inherited = options_.takes_over && !stored_;
+    if (reload_is_due_) {
+      std::vector<sql::Command> request(1, request_loads(options_));
+      const Result<void> requested =
+          co_await outbox::run_guarded(database_, checkpoints_.guard(), std::move(request));
+      if (!requested) co_return requested;
+      reload_is_due_ = false;
+    }
+    const bool inherited = options_.takes_over && !stored_ && !options_.loads_at_each_start;
     const Result<void> reviewed =
         co_await loader_->review(survey_, checkpoints_.guard(), inherited);
     if (!reviewed) co_return reviewed;
     const Result<std::optional<outbox::SlotState>> slot =
         co_await outbox::slot_state(database_, options_.slot);
     if (!slot) co_return slot.error();
-    slot_ = *slot;
-    if (!slot_ || slot_->active_pid == 0) stream_.reset();  // its end has not reached us
+    if (options_.streams) slot_ = *slot;
+    if (stream_ && (!slot_ || slot_->active_pid == 0))
+      broken(Error(ErrorKind::not_connected, "the server has ended the replication stream"));
     survey_at_ = shard_.clock.steady() + options_.survey_every;
     co_return Result<void>();
   }
 
   async<> rest(milliseconds time) {
-    if (stream_ && !stream_->keep_alive()) stream_.reset();
+    const Result<void> alive = stream_ ? stream_->keep_alive() : Result<void>();
+    if (!alive) broken(alive.error());
     co_await alarm_->wait(time);
   }
 
@@ -291,20 +317,34 @@ class CaptureSource final : public outbox::LogSource {
         if (std::exchange(load_error_, loaded.error().message()) != loaded.error().message())
           shard_.log.warn(options_.uri, load_error_);
       }
-      if (!queue_.empty() || !stream_) co_return Result<void>();
+      if (!queue_.empty()) co_return Result<void>();
+      if (!options_.streams) co_return co_await take_chunk();
       if (std::exchange(gathers_, false)) co_await shard_.clock.sleep(outbox::kGather);
       Result<std::vector<sql::WalEvent>> events =
           co_await stream_->read(kEventsMax, loader_->pending() > 0 ? 10 * kShortWait : kWait);
       if (!events) {
         stream_.reset();
-        unreadable_ = events.error().type == outbox::kYoungerPublication;
-        co_return events.error();
+        reader_.read_failed(stream_error(options_, events.error()), shard_.clock.steady());
+        co_return Result<void>();
       }
       gathers_ = events->size() >= outbox::kBacklogRows && events->size() < kEventsMax &&
                  changes_->time() < events->back().sent - outbox::kBacklogAge;
       changes_->add(std::move(*events));
     }
-    co_return co_await changes_->take(queue_);
+    const Result<void> taken = co_await changes_->take(queue_);
+    reader_.reached(changes_->place().lsn, changes_->place().nth);
+    co_return taken;
+  }
+
+  // Without a stream, a chunk has no changes to wait for.
+  async<Result<void>> take_chunk() {
+    if (loader_->pending() > 0) {
+      const Result<sql::Lsn> end = co_await outbox::read_log_end(database_);
+      if (!end) co_return end.error();
+      loader_->reached(*end, queue_);
+    }
+    if (queue_.empty()) co_await rest(loader_->pending() > 0 ? 10 * kShortWait : kWait);
+    co_return Result<void>();
   }
 
   async<Result<void>> deliver(size_t max, logs::Rows& out) {
@@ -390,6 +430,9 @@ class CaptureSource final : public outbox::LogSource {
   Checkpoints checkpoints_{database_, shard_.log, log_options_, statements_};
   std::unique_ptr<Alarm> alarm_ = shard_.clock.make_alarm();
   std::optional<Checkpoints::Mark> stored_;
+  std::string history_;  // of the stream's server
+  SlotReader reader_{
+      {options_.loads_after_gap ? SlotReader::OnGap::load : SlotReader::OnGap::stop, kRetry}};
   int64_t generation_ = 0;
   sql::DatabaseClock time_{database_, shard_.clock};
 
@@ -403,18 +446,16 @@ class CaptureSource final : public outbox::LogSource {
 
   uint64_t serial_ = 0;
   uint64_t change_serial_ = 0;  // of the last change
-  uint64_t stream_serial_ = 0;  // the positions up to here are of an earlier slot
   size_t unsettled_bytes_ = 0;
   std::string truncated_;  // the table whose truncate is with the relay
   Survey survey_;
   std::optional<outbox::SlotState> slot_;
-  SteadyTime survey_at_{}, place_at_{}, failing_since_{};
+  SteadyTime survey_at_{}, place_at_{};
   std::set<std::string> said_;
   std::string load_error_;
   std::optional<Error> trouble_;
-  int failures_ = 0;
-  int failed_leases_ = 0;
-  bool unreadable_ = false;
+  outbox::FailureRun failures_;  // of the work beside the stream
+  bool reload_is_due_ = options_.loads_at_each_start;
   bool gathers_ = false;  // the last read has found a backlog
 };
 

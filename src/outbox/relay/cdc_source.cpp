@@ -1,7 +1,7 @@
 // CDC mode: reads the log tables through the write-ahead log. The stream delivers rows and
 // tableless messages in commit order. There is no stream while the slot is lost, its creation waits
 // for an open transaction, or the server refuses. The tables are then polled as in log mode, so no
-// row is blocked or lost.
+// row is blocked or lost. SlotReader decides which of the two is read.
 //
 // Streaming and polling share one checkpoint: a snapshot (rows visible in it are delivered) and a
 // log position (earlier commits are delivered). A heartbeat links the two. The statement that
@@ -20,8 +20,6 @@ namespace drom::outbox {
 namespace {
 
 constexpr Backoff kStreamRetry{milliseconds(200), 2, milliseconds(10'000)};
-// How long to wait for a broken stream before polling the tables.
-constexpr milliseconds kPatience{2'000};
 constexpr milliseconds kRead{1'000};
 constexpr size_t kEventsMax = 3000;  // of one read
 constexpr milliseconds kCatchUp{20};
@@ -51,8 +49,8 @@ class CdcSource final : public LogSource {
 
   async<logs::LeaseAnswer> lease(LogLease request, Error* failure) override {
     logs::LeaseAnswer answer = co_await tables_.lease(request, failure);
-    failed_leases_ = answer.ok ? 0 : failed_leases_ + 1;
-    if (tables_.generation() != generation_ || is_cut_off()) interrupt();
+    slot_.lease_answered(answer.ok);
+    if (tables_.generation() != generation_ || slot_.must_close()) interrupt();
     co_return answer;
   }
 
@@ -60,12 +58,14 @@ class CdcSource final : public LogSource {
     if (!pulls()) trip.read = 0;
     const bool reads = trip.read > 0;
     const bool checkpoint = trip.serial != 0;
-    if (reads && !tables_.in_batch()) fresh_batch_ = slot_ready_;
-    reading_ = reads;
+    if (reads) slot_.poll_begins(tables_.in_batch());
     logs::TripAnswer answer = co_await tables_.trip(std::move(trip), failure);
-    reading_ = false;
-    if (answer.ok && reads && fresh_batch_ && !tables_.in_batch()) batch_read();
-    if (answer.ok && checkpoint && stream_) confirm();
+    slot_.poll_ended();
+    if (answer.ok && reads && !tables_.in_batch()) {
+      const SnapshotFilter read(tables_.read_to());
+      slot_.batch_read(read.xmin(), read.xmax());
+    }
+    if (answer.ok && checkpoint) confirm();
     co_return answer;
   }
 
@@ -75,13 +75,13 @@ class CdcSource final : public LogSource {
   async<SteadyTime> maintain() override {
     const SteadyTime next = co_await tables_.maintain();
     const SteadyTime now = clock_.steady();
-    if (phase_ == Phase::streaming && now >= beat_at_) co_await beat();
+    if (streams() && now >= beat_at_) co_await beat();
     if (now >= look_at_) co_await look_at_slot();
     co_return next;
   }
 
   bool pushes() const override { return true; }
-  bool pulls() const override { return phase_ == Phase::polling; }
+  bool pulls() const override { return slot_.polls(); }
   void interrupt() override {
     alarm_->ring();
     if (stream_) stream_->interrupt();
@@ -96,18 +96,10 @@ class CdcSource final : public LogSource {
       co_return out;
     }
     if (token != generation_) begin(token);
-    if (stream_ && drop_) {
-      broken(Error(ErrorKind::rejected, "the slot is to be dropped"));
-      poll("replication slot " + cdc_.slot + " is made anew");
-    }
-    if (is_cut_off()) broken(Error(ErrorKind::not_connected, "the server accepts no new session"));
-    if (phase_ == Phase::streaming && has_gap_) {
-      found_gap();
-      broken(Error(ErrorKind::rejected, "the publication has changed"));
-    }
+    if (const char* const why = slot_.must_close()) broken(Error(ErrorKind::rejected, why));
     if (!stream_) {
       co_await connect();
-    } else if (phase_ != Phase::streaming) {
+    } else if (!streams()) {
       co_await switch_over();
     } else if (max == 0) {
       co_await rest(kRead);
@@ -118,73 +110,50 @@ class CdcSource final : public LogSource {
   }
 
   void describe(OutboxStats& stats) const override {
-    stats.streaming = phase_ == Phase::streaming;
+    stats.streaming = streams();
     stats.slot_lag = slot_lag_;
   }
 
  private:
-  enum class Phase : uint8_t {
-    connecting,  // rows wait a moment
-    polling,     // rows are read from the tables
-    streaming,
-  };
+  // The last thing that the log has said of how rows are read.
+  enum class Logged : uint8_t { stream, polling, bad_publication };
 
-  // A stopping server refuses the session for a checkpoint, and waits for it or the stream's end.
-  bool is_cut_off() const { return stream_ && failed_leases_ >= 2; }
+  bool streams() const { return slot_.phase() == SlotReader::Phase::streaming; }
+  std::string slot_name() const { return "replication slot " + cdc_.slot; }
 
   void begin(int64_t token) {
     generation_ = token;
     stream_.reset();
     rows_.reset();
-    phase_ = Phase::connecting;
-    caught_up_ = slot_ready_ = fresh_batch_ = proven_ = has_gap_ = false;
-    begun_before_.reset();
-    connecting_since_ = connect_at_ = clock_.steady();
-    failures_ = 0;
+    slot_.begin(clock_.steady());
+    logged_ = Logged::stream;
     place_ = tables_.mark().place;
   }
 
-  // Handles a stream that has ended or could not be opened.
   void broken(const Error& error) {
+    slot_.failed(error, clock_.steady());
+    close_stream(error);
+  }
+
+  void read_failed(const Error& error) {
+    if (error.type == kYoungerPublication)
+      log_.error(options_.uri, slot_name() + " is older than its publication and is made anew: " +
+                                   error.message());
+    slot_.read_failed(error, clock_.steady());
+    close_stream(error);
+  }
+
+  void close_stream(const Error& error) {
     log_.debug(options_.uri, "no stream: " + error.message());
     stream_.reset();
     rows_.reset();
-    const bool slot_ready_before = std::exchange(slot_ready_, false);
-    caught_up_ = fresh_batch_ = false;
-    begun_before_.reset();
     beat_snapshot_.reset();
-    const SteadyTime now = clock_.steady();
-    if (phase_ == Phase::streaming) phase_ = Phase::connecting;
-    // A stream that has only opened does not end an outage: the next one may break there too.
-    if (std::exchange(proven_, false)) {
-      connecting_since_ = now;
-      failures_ = 0;
-    }
-    if (now - connecting_since_ >= kPatience) poll(error.message());
-    if (error.type == kYoungerPublication && slot_ready_before) {
-      log_.error(options_.uri,
-                 "replication slot " + cdc_.slot +
-                     " is older than its publication and is made anew: " + error.message());
-      drop_ = true;
-      poll(error.message());
-    }
-    connect_at_ = now + kStreamRetry.full(++failures_);
+    log_polling(error.message());
   }
 
-  // A batch whose snapshot was taken after the slot existed (not one begun by an earlier relay) has
-  // all rows that the slot misses, with one exception. A transaction can commit before the slot's
-  // first event and stay invisible until its log is flushed or replicated. So every transaction
-  // begun by the first such snapshot must have ended in the last one.
-  void batch_read() {
-    const SnapshotFilter read(tables_.read_to());
-    if (!begun_before_) begun_before_ = read.xmax();
-    if (read.xmin() >= *begun_before_) caught_up_ = true;
-  }
-
-  // Switches to polling the tables and logs that once.
-  void poll(const std::string& why) {
-    if (phase_ == Phase::polling) return;
-    phase_ = Phase::polling;
+  void log_polling(const std::string& why) {
+    if (!slot_.polls() || logged_ != Logged::stream) return;
+    logged_ = Logged::polling;
     const bool first = tables_.mark().place.lsn == 0;  // nothing is wrong yet
     log_.write(first ? LogLevel::info : LogLevel::warn, options_.uri,
                "the tables are read until there is a replication stream: " + why);
@@ -202,145 +171,99 @@ class CdcSource final : public LogSource {
 
   async<> connect() {
     const SteadyTime now = clock_.steady();
-    if (now < connect_at_) {
-      co_await alarm_->wait(std::chrono::ceil<milliseconds>(connect_at_ - now));
+    if (now < slot_.look_at()) {
+      co_await alarm_->wait(std::chrono::ceil<milliseconds>(slot_.look_at() - now));
       co_return;
     }
-    Result<bool> ready = co_await prepare_slot();
-    if (!ready) {
-      broken(ready.error());
-      co_return;
-    }
-    if (!*ready) co_return;
-    Result<std::unique_ptr<sql::ReplicationStream>> stream = co_await database_.replicate();
-    Result<void> started = stream ? Result<void>() : Result<void>(stream.error());
-    if (started)
-      started = co_await (*stream)->start(cdc_.slot, cdc_.publication, sql::WalContent::inserts);
-    if (!started) {
-      broken(started.error());
-      co_return;
-    }
-    stream_ = std::move(*stream);
-    slot_ready_ = true;
+    const Result<SlotFacts> facts = co_await read_facts();
+    if (!facts) co_return broken(facts.error());
+    const Result<void> done =
+        co_await carry_out(slot_.plan(*facts), facts->slot.value_or(SlotState()));
+    if (!done) broken(done.error());
   }
 
-  // True if the slot can be read; false: call again. Rows that the slot misses must be read from
-  // the tables first.
-  async<Result<bool>> prepare_slot() {
-    Result<void> ours = co_await guarded("SELECT $1::text", Value("ours"));
-    if (!ours) co_return std::move(ours.error());
-    Result<std::optional<SlotState>> found = co_await slot_state(database_, cdc_.slot);
-    if (!found) co_return std::move(found.error());
-    if (!*found) {
-      Result<bool> made = co_await make_slot();
-      co_return made;
+  // LogTables has already discarded a checkpoint of another history.
+  async<Result<SlotFacts>> read_facts() {
+    std::vector<sql::Command> commands(1, tables_.guard());
+    commands.push_back({"SELECT " + publication_held_sql(), publication_facts()});
+    const Result<std::vector<sql::Rows>> held = co_await database_.execute_all(std::move(commands));
+    if (!held) co_return held.error();
+    const Result<std::optional<SlotState>> found = co_await slot_state(database_, cdc_.slot);
+    if (!found) co_return found.error();
+    SlotFacts out;
+    out.slot = *found;
+    out.publication_held = held->back().rows.at(0).at(0) == Value(true);
+    if (out.slot && out.slot->confirmed != 0)
+      out.log_end = out.slot->confirmed + static_cast<uint64_t>(out.slot->behind);
+    if (const sql::Lsn lsn = tables_.mark().place.lsn) out.checkpoint = SlotFacts::Checkpoint{lsn};
+    co_return out;
+  }
+
+  async<Result<void>> carry_out(SlotPlan plan, SlotState slot) {
+    using Action = SlotPlan::Action;
+    Result<void> done;
+    if (plan.action == Action::refuse)
+      co_return Error(ErrorKind::config, slot_name() + " is of another database or plugin",
+                      "choose another name with `slot`");
+    if (plan.action == Action::evict) {
+      done = co_await end_reader(database_, tables_.guard(), slot.active_pid);
+      co_return done ? Error(ErrorKind::transient, "another session still reads the slot")
+                     : done.error();
     }
-    const SlotState& slot = **found;
-    if (slot.foreign) {
-      const Error error(ErrorKind::config,
-                        "replication slot " + cdc_.slot + " is of another database or plugin",
-                        "choose another name with `slot`");
-      poll(error.message());
-      co_return error;
-    }
-    if (slot.active_pid != 0) {
-      // This relay has the lease, so the slot's reader is a former leader or a stale session of
-      // this relay.
-      Result<void> ended =
-          co_await guarded("SELECT pg_terminate_backend($1::integer)", Value(slot.active_pid));
-      if (!ended) co_return std::move(ended.error());
-      co_return Error(ErrorKind::transient, "another session still reads the slot");
-    }
-    if (slot.lost || drop_) {
-      if (slot.lost)
-        log_.error(options_.uri,
-                   "replication slot " + cdc_.slot +
-                       " has lost its log (max_slot_wal_keep_size?) and is made anew");
-      Result<void> dropped =
-          co_await guarded("SELECT pg_drop_replication_slot($1::name)::text", Value(cdc_.slot));
-      if (!dropped) co_return std::move(dropped.error());
-      drop_ = false;
-      co_return false;
-    }
-    const sql::Lsn delivered = tables_.mark().place.lsn;
-    if (slot.confirmed <= delivered) {
-      Result<void> checked = co_await check_publication();
-      if (!checked) co_return std::move(checked.error());
-      caught_up_ = !has_gap_;
-      co_return true;
-    }
-    if (delivered != 0)
+    log_plan(plan, slot);
+    if (plan.action == Action::look_again) co_return done;
+    if (plan.action == Action::replace)
+      done = co_await drop_slot(database_, tables_.guard(), cdc_.slot);
+    if (done && (plan.action != Action::open || plan.gap == SlotGap::publication))
+      done = co_await publish();
+    if (!done) co_return done;
+    if (plan.action != Action::open) co_return co_await create_slot(database_, cdc_.slot);
+    co_return co_await open_stream(database_, slot_, cdc_.slot, cdc_.publication,
+                                   sql::WalContent::inserts, stream_);
+  }
+
+  void log_plan(const SlotPlan& plan, const SlotState& slot) {
+    if (plan.action == SlotPlan::Action::replace && slot.lost)
       log_.error(options_.uri,
-                 "replication slot " + cdc_.slot + " begins at " + sql::lsn_text(slot.confirmed) +
-                     ", but events are delivered up to " + sql::lsn_text(delivered) +
+                 slot_name() + " has lost its log (max_slot_wal_keep_size?) and is made anew");
+    if (plan.action != SlotPlan::Action::open) return log_polling(slot_name() + " has to be made");
+    if (plan.gap == SlotGap::publication)
+      return log_polling(slot_name() +
+                         " is older than its publication's last change, and can miss rows");
+    if (plan.gap != SlotGap::none)
+      log_.error(options_.uri,
+                 slot_name() + " begins at " + sql::lsn_text(slot.confirmed) +
+                     ", but events are delivered up to " + sql::lsn_text(tables_.mark().place.lsn) +
                      " only: rows in between are read from the tables; events without a row "
                      "(pg_logical_emit_message) in between are lost");
-    poll("replication slot " + cdc_.slot + " does not tell of the rows so far");
-    co_return true;
+    log_polling(slot_name() + " does not tell of the rows so far");
   }
 
   List publication_facts() const {
     return {cdc_.publication, log_table(options_.table), tables_.read_to()};
   }
 
-  // The slot stays, because it has the events without a row.
-  void found_gap() {
-    has_gap_ = true;
-    poll("replication slot " + cdc_.slot +
-         " is older than its publication's last change, and can miss rows");
-  }
-
-  async<Result<void>> check_publication() {
-    List params = publication_facts();
-    std::string text = "SELECT " + publication_held_sql();
-    Result<sql::Rows> held = co_await database_.execute(std::move(text), std::move(params));
-    if (!held) co_return std::move(held.error());
-    if (held->rows.at(0).at(0) == Value(true)) co_return Result<void>();
-    found_gap();
+  async<Result<void>> publish() {
     Result<void> made = co_await prepare_cdc(database_, options_.table, cdc_.publication,
                                              &cdc_.slot, options_.create_table);
     if (!made && made.error().kind == ErrorKind::config &&
-        !std::exchange(told_of_publication_, true))
+        std::exchange(logged_, Logged::bad_publication) != Logged::bad_publication)
       log_.error(options_.uri, made.error().message());
     co_return made;
   }
 
-  // Creating a slot waits for open transactions, so the tables are polled meanwhile.
-  async<Result<bool>> make_slot() {
-    if (phase_ != Phase::polling) {
-      poll("replication slot " + cdc_.slot + " has to be made");
-      co_return false;
-    }
-    Result<void> made = co_await prepare_cdc(database_, options_.table, cdc_.publication,
-                                             &cdc_.slot, options_.create_table);
-    if (made) made = co_await create_slot(database_, cdc_.slot);
-    if (!made) co_return std::move(made.error());
-    co_return false;
-  }
-
-  // A statement with one parameter that only the relay with the lease may run.
-  async<Result<void>> guarded(std::string text, Value parameter) {
-    std::vector<sql::Command> commands;
-    commands.push_back(tables_.guard());
-    commands.push_back({std::move(text), {std::move(parameter)}});
-    Result<std::vector<sql::Rows>> done = co_await database_.execute_all(std::move(commands));
-    if (!done) co_return std::move(done.error());
-    co_return Result<void>();
-  }
-
   // Switches from polling to the stream once all rows that the stream misses have been read.
   async<> switch_over() {
-    if (tables_.in_batch()) poll("a backlog was being read");
-    if (!caught_up_ || reading_ || tables_.in_batch()) {
+    if (!slot_.switch_over(tables_.in_batch())) {
+      log_polling("a backlog was being read");
       co_await rest(kCatchUp);
       co_return;
     }
     rows_ = std::make_unique<StreamRows>(
         StreamRows::Start{options_.table, ++epoch_, place_, tables_.read_to(), options_.keyed});
     tables_.synchronized({epoch_, 0}, tables_.read_to());
-    if (phase_ == Phase::polling) log_.info(options_.uri, "the replication stream is read");
-    phase_ = Phase::streaming;
-    has_gap_ = told_of_publication_ = false;
+    if (std::exchange(logged_, Logged::stream) != Logged::stream)
+      log_.info(options_.uri, "the replication stream is read");
     heard_at_ = beat_at_ = clock_.steady();
     place_at_ = {};
     news_ = true;
@@ -360,7 +283,7 @@ class CdcSource final : public LogSource {
       events = Error(ErrorKind::timeout, "nothing has come through the stream for " +
                                              drom::to_string(cdc_.heartbeat * kSilentBeats));
     if (!events) {
-      broken(events.error());
+      read_failed(events.error());
       co_return;
     }
     StreamRows::Out taken;
@@ -379,13 +302,13 @@ class CdcSource final : public LogSource {
       if (text == beat_text_) came_back(lsn);
     const bool found = !taken.rows.rows.empty();
     news_ = news_ || found;
-    proven_ = proven_ || found;
     // Checkpoint a position without rows only occasionally; it just advances the slot.
     if (!found && now - place_at_ < kPlaceEvery) taken.rows.end.reset();
     if (taken.rows.end) place_at_ = now;
     const LogPosition* last = found ? &taken.rows.rows.back().position : nullptr;
     if (taken.rows.end) last = &*taken.rows.end;
     if (last) place_ = place_of(*last);
+    if (found) slot_.reached(place_.lsn, place_.nth);
     out = std::move(taken.rows);
   }
 
@@ -404,9 +327,9 @@ class CdcSource final : public LogSource {
                        ", pg_logical_emit_message(false, $4::text, $5::text)::text";
     Result<sql::Rows> rows = co_await database_.execute(std::move(text), std::move(params));
     if (!rows) log_.debug(options_.uri, "heartbeat: " + rows.error().message());
-    if (!rows || generation != generation_ || phase_ != Phase::streaming) co_return;
+    if (!rows || generation != generation_ || !streams()) co_return;
     if (rows->rows.at(0).at(1) != Value(true)) {
-      has_gap_ = true;  // for next(), which may be reading the stream
+      slot_.publication_changed();  // for next(), which may be reading the stream
       interrupt();
       co_return;
     }
@@ -416,7 +339,7 @@ class CdcSource final : public LogSource {
 
   void came_back(sql::Lsn lsn) {
     beat_lsn_ = lsn;
-    proven_ = true;
+    slot_.reached(lsn, 0);
     if (!beat_snapshot_) return;  // the statement has not answered yet
     tables_.synchronized({epoch_, lsn}, std::move(*beat_snapshot_));
     beat_snapshot_.reset();
@@ -425,7 +348,8 @@ class CdcSource final : public LogSource {
 
   // Commits before the checkpoint's position need no redelivery.
   void confirm() {
-    if (stream_ && tables_.mark().place.lsn != 0) stream_->confirm(tables_.mark().place.lsn);
+    const sql::Lsn lsn = tables_.mark().place.lsn;
+    if (generation_ == tables_.generation() && slot_.stored(lsn)) stream_->confirm(lsn);
   }
 
   async<> look_at_slot() {
@@ -434,11 +358,9 @@ class CdcSource final : public LogSource {
     slot_lag_.reset();
     if (!found || !*found) co_return;
     slot_lag_ = (*found)->lag;
-    if (cdc_.slot_lag_max == 0 || (*found)->lag <= cdc_.slot_lag_max || !stream_) co_return;
-    log_.warn(options_.uri, "replication slot " + cdc_.slot + " holds back " +
-                                std::to_string((*found)->lag) +
+    if (!slot_.retains((*found)->lag)) co_return;
+    log_.warn(options_.uri, slot_name() + " holds back " + std::to_string((*found)->lag) +
                                 " bytes, more than maxSlotLag, and is dropped");
-    drop_ = true;  // by next()
     interrupt();
   }
 
@@ -449,26 +371,14 @@ class CdcSource final : public LogSource {
   CdcOptions cdc_;
   LogTables tables_;
   std::unique_ptr<Alarm> alarm_;
-  Phase phase_ = Phase::connecting;
+  SlotReader slot_{{SlotReader::OnGap::poll, kStreamRetry, cdc_.slot_lag_max}};
+  Logged logged_ = Logged::stream;
   int64_t generation_ = 0;  // of the stream
   std::unique_ptr<sql::ReplicationStream> stream_;
   std::unique_ptr<StreamRows> rows_;
-  uint64_t epoch_ = 0;  // counts switches to the stream
-  StreamPlace place_;   // of the last row returned
-  bool slot_ready_ = false;
-  bool caught_up_ = false;    // all rows that the slot misses have been read
-  bool fresh_batch_ = false;  // the batch that is being read began when the slot was ready
-  std::optional<uint64_t> begun_before_;  // transactions below are waited for
-  bool reading_ = false;                  // a table read is running
-  bool gathers_ = false;                  // the last read has found a backlog
-  bool drop_ = false;
-  bool has_gap_ = false;  // the publication has changed, and the tables have not been read since
-  bool told_of_publication_ = false;
-  bool proven_ = false;  // this stream has brought a row or a heartbeat
-  SteadyTime connecting_since_{};
-  SteadyTime connect_at_{};
-  int failures_ = 0;
-  int failed_leases_ = 0;  // in a row
+  uint64_t epoch_ = 0;    // counts switches to the stream
+  StreamPlace place_;     // of the last row returned
+  bool gathers_ = false;  // the last read has found a backlog
   SteadyTime heard_at_{};
   SteadyTime place_at_{};
   SteadyTime beat_at_{};

@@ -175,6 +175,21 @@ TEST_P(CdcTakeover, ACommitThatIsNotVisibleWhenTheSlotIsMadeIsNotLost) {
   EXPECT_EQ(bodies("k"), (std::vector<std::string>{"1", "3"}));
 }
 
+// As after a restore into a clone, which has the server's identifier and a shorter log.
+TEST_P(CdcTakeover, APositionBeyondTheEndOfTheLogIsNeitherResumedNorConfirmed) {
+  create_publication();
+  create_slot();
+  run("INSERT INTO outbox_x_log_mark (serial, s1, last_id, lsn) VALUES (1, '" + snapshot() +
+      "', 0, 'FF/0')");
+  start();
+  ASSERT_TRUE(streams());
+  send("1", "k");
+  ASSERT_TRUE(wait_for(1));
+  EXPECT_TRUE(drained());
+  EXPECT_EQ(number("SELECT count(*) FROM pg_replication_slots WHERE confirmed_flush_lsn >= 'FF/0'"),
+            0);
+}
+
 INSTANTIATE_TEST_SUITE_P(Modes, CdcTakeover, ::testing::Values(Mode::cdc), mode_name);
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "outbox/table/by_index.hpp"
+#include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/sql.hpp"
 #include "sql/checkup/row_security.hpp"
@@ -153,7 +154,16 @@ async<Result<bool>> LogTables::repair(logs::LeaseAnswer& answer, Mark& mark) {
   Result<sql::Rows> regressed =
       co_await run_by_index(database_, statements_.regressed, std::move(params));
   if (!regressed) co_return std::move(regressed.error());
-  const bool elsewhere = !mark.system.empty() && !system_.empty() && mark.system != system_;
+  // This cannot wait for the slot: polling would carry a foreign position into new checkpoints.
+  SlotFacts facts;
+  facts.checkpoint = SlotFacts::Checkpoint{mark.place.lsn, ServerHistory::parse(mark.system)};
+  facts.history.system = system_;
+  if (mark.place.lsn != 0) {
+    const Result<sql::Lsn> end = co_await read_log_end(database_);
+    if (!end) co_return end.error();
+    facts.log_end = *end;
+  }
+  const bool elsewhere = facts.has_other_history();
   if (!elsewhere && !regressed->rows.at(0).at(0).to_bool().value_or(false)) co_return false;
   log_.warn(options_.uri,
             "the checkpoint is of another database server (a restored dump?): all events that the "

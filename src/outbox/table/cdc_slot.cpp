@@ -147,12 +147,19 @@ async<Result<void>> prepare_publication(sql::Database& database, std::string tab
   }
 }
 
+async<Result<sql::Lsn>> read_log_end(sql::Database& database) {
+  const Result<sql::Rows> end =
+      co_await database.execute("SELECT pg_current_wal_insert_lsn()::text", List());
+  if (!end) co_return end.error();
+  co_return sql::parse_lsn(end->rows.at(0).at(0).raw()).value_or(0);
+}
+
 async<Result<std::optional<SlotState>>> slot_state(sql::Database& database, std::string slot) {
   using Out = Result<std::optional<SlotState>>;
   List params;
   params.push_back(std::move(slot));
   Result<sql::Rows> rows = co_await database.execute(
-      "SELECT wal_status IS NOT DISTINCT FROM 'lost' OR restart_lsn IS NULL, plugin <> 'pgoutput' "
+      "SELECT wal_status IS NOT DISTINCT FROM 'lost' OR restart_lsn IS NULL, plugin IS DISTINCT FROM 'pgoutput' "
       "OR database <> current_database(), confirmed_flush_lsn::text, active_pid, "
       "pg_wal_lsn_diff(pg_current_wal_insert_lsn(), restart_lsn)::bigint, pg_wal_lsn_diff(pg_current_wal_insert_lsn(), "
       "confirmed_flush_lsn)::bigint FROM pg_replication_slots "
@@ -189,6 +196,39 @@ async<Result<void>> require_slot(sql::Database& database, std::string slot) {
   // Another process may have been faster (duplicate_object).
   if (!made && made.error().type == "42710") co_return Result<void>();
   co_return made;
+}
+
+async<Result<void>> run_guarded(sql::Database& database, sql::Command guard,
+                                std::vector<sql::Command> commands) {
+  commands.insert(commands.begin(), std::move(guard));
+  const Result<std::vector<sql::Rows>> done = co_await database.execute_all(std::move(commands));
+  if (!done) co_return done.error();
+  co_return Result<void>();
+}
+
+async<Result<void>> end_reader(sql::Database& database, sql::Command guard, int64_t pid) {
+  return run_guarded(database, std::move(guard),
+                     {sql::Command{"SELECT pg_terminate_backend($1::integer)", {pid}}});
+}
+
+async<Result<void>> drop_slot(sql::Database& database, sql::Command guard, std::string slot) {
+  return run_guarded(
+      database, std::move(guard),
+      {sql::Command{"SELECT pg_drop_replication_slot($1::name)::text", {std::move(slot)}}});
+}
+
+async<Result<void>> open_stream(sql::Database& database, SlotReader& reader, std::string slot,
+                                std::string publication, sql::WalContent content,
+                                std::unique_ptr<sql::ReplicationStream>& out) {
+  Result<std::unique_ptr<sql::ReplicationStream>> stream = co_await database.replicate();
+  if (!stream) co_return stream.error();
+  Result<void> done = co_await (*stream)->start(slot, std::move(publication), content);
+  if (!done) co_return done;
+  const Result<std::optional<SlotState>> held = co_await slot_state(database, std::move(slot));
+  if (!held) co_return held.error();
+  done = reader.opened(*held);
+  if (done) out = std::move(*stream);
+  co_return done;
 }
 
 }  // namespace drom::outbox

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "drom/sql/database.hpp"
+#include "outbox/machine/slot_reader.hpp"
 #include "sql/replication.hpp"
 
 namespace drom::outbox {
@@ -18,9 +19,6 @@ namespace drom::outbox {
 inline constexpr milliseconds kGather{8};
 inline constexpr milliseconds kBacklogAge{200};
 inline constexpr size_t kBacklogRows = 4;  // in one read
-
-// The error of a stream whose publication did not exist at the slot's position.
-inline constexpr std::string_view kYoungerPublication = "42704";
 
 // Reduces any text to a valid slot name.
 std::string slot_text(std::string_view text);
@@ -52,19 +50,23 @@ std::string default_slot(const List& facts, const std::string& table);
 async<Result<void>> prepare_publication(sql::Database& database, std::string table,
                                         std::string publication, bool create);
 
-struct SlotState {
-  bool lost = false;       // the server has removed log data that the slot needs
-  bool foreign = false;    // of another database or plugin
-  sql::Lsn confirmed = 0;  // earlier commits are not streamed
-  int64_t active_pid = 0;  // the server's process that reads it
-  int64_t lag = 0;         // bytes of write-ahead log that it retains
-  int64_t behind = 0;      // those after `confirmed`
-};
+async<Result<sql::Lsn>> read_log_end(sql::Database& database);
 // Nothing when there is no such slot.
 async<Result<std::optional<SlotState>>> slot_state(sql::Database& database, std::string slot);
 // Waits for the transactions that are open now. `fails_over` needs PostgreSQL 17.
 async<Result<void>> create_slot(sql::Database& database, std::string slot, bool fails_over = false);
 // Creates it when it does not exist.
 async<Result<void>> require_slot(sql::Database& database, std::string slot);
+
+// `guard` fails the transaction unless this process has the lease.
+async<Result<void>> run_guarded(sql::Database& database, sql::Command guard,
+                                std::vector<sql::Command> commands);
+async<Result<void>> end_reader(sql::Database& database, sql::Command guard, int64_t pid);
+async<Result<void>> drop_slot(sql::Database& database, sql::Command guard, std::string slot);
+
+// Starts the stream that `reader` has planned, sets `out`, and tells `reader`.
+async<Result<void>> open_stream(sql::Database& database, SlotReader& reader, std::string slot,
+                                std::string publication, sql::WalContent content,
+                                std::unique_ptr<sql::ReplicationStream>& out);
 
 }  // namespace drom::outbox

@@ -178,7 +178,7 @@ class Changes(Capture):
         self.until(lambda: "changes can be missing" in stopped.log() and not stopped.ready(), "it stops")
         self.assertIn("changes can be missing", self.drom("status"))
         cure = self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0]
-        self.sql(cure.replace("DELETE", "BEGIN; DELETE").replace("; SELECT", "; COMMIT; SELECT"))
+        self.sql(cure)
         self.until(stopped.ready, "it goes on")
         self.sql("UPDATE items SET n = 2")
         self.assertEqual(self.got(1), [("u", {"id": 1}, {"id": 1, "n": 2})])

@@ -1,6 +1,7 @@
 """Two processes keep a copy of a table through kills and failovers. Arguments: the program `drom`, and cases."""
 import pathlib
 import random
+import subprocess
 import sys
 import time
 import unittest
@@ -85,6 +86,32 @@ class Campaign(Capture):
         pair.replication.heal()
         self.until(lambda: "row 2" in self.engine.log(), "the second update")
         self.assertIn("row 2 " + pair.sql("SELECT left(body, 64) FROM docs")[0][0], self.engine.log())
+
+    def test_a_dump_that_is_restored_on_a_younger_server_is_loaded_and_followed(self):
+        def start(pair):
+            self.engine = Engine(pair.folder, f"engine{time.monotonic_ns()}", f"""
+- beans: [{{ name: db, type: drom.postgres, properties: {{ url: "{pair.url}" }} }}]
+- from: {{ uri: "debezium-postgres:shop?slotName=shop&snapshotMode=when_needed", steps: [log: "row ${{body[id]}}"] }}""").start()
+            self.addCleanup(self.engine.kill)
+            self.until(lambda: "row 1" in self.engine.log(), "the load")
+
+        age = "SELECT pg_logical_emit_message(true, 'a', 'b'), pg_switch_wal();"
+        old = self.enterContext(PostgresPair())
+        old.sql(age * 3 + "CREATE TABLE items (id integer PRIMARY KEY); INSERT INTO items VALUES (1)")
+        start(old)
+        self.engine.stop()
+        dump = subprocess.check_output([f"{old.bin}/pg_dump", old.url], text=True)
+        # One checkpoint as 0.3.0 writes it, and a log that has grown past its position.
+        earlier = ("DELETE FROM {0} WHERE serial < (SELECT max(serial) FROM {0}); UPDATE {0} SET system = NULL;"
+                   .format("public.drom_capture_shop_mark"))
+        for before_slot, after_slot in ("", ""), (earlier, age * 5):
+            with PostgresPair() as new:
+                new.sql(dump + before_slot + "SELECT pg_create_logical_replication_slot('shop', 'pgoutput');" + after_slot)
+                start(new)
+                self.assertIn("of another server or a restored dump", self.engine.log())
+                new.sql("INSERT INTO items VALUES (2)")
+                self.until(lambda: "row 2" in self.engine.log(), "a later change")
+                self.engine.kill()
 
     def megabytes(self):
         return int(pathlib.Path(f"/proc/{self.engine.process.pid}/status").read_text().partition("VmHWM:")[2].split()[0]) / 1024
