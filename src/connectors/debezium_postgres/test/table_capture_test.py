@@ -269,7 +269,7 @@ class Import(Capture):
         self.convert(b"connector.class=io.debezium.connector.mysql.MySqlConnector", 78)
 
     def test_it_names_what_it_cannot_honour_and_the_steps_for_another_plugin(self):
-        others = {"snapshot.mode": "always", "message.key.columns": "a:b", "slot.drop.on.stop": "true",
+        others = {"snapshot.mode": "custom", "message.key.columns": "a:b", "slot.drop.on.stop": "true",
                   "value.converter.schemas.enable": "true",
                   "transforms.t.type": "org.example.Mask", "producer.override.sasl.jaas.config": "s3cret"}
         _, said = self.convert(json.dumps(self.CONNECTOR | others | {"transforms": "t"}).encode(), 1)
