@@ -46,6 +46,7 @@ async<> Sender::send(Batch& batch, const Options& target, const Scope& scope) {
       continue;
     }
     if (resumes) detach<LateSend>(batch[i]);
+    if (part.sent_alone) attach(batch[i], std::make_shared<RetriedSend>());
     if (part.error) {
       batch[i].fail(std::move(*part.error));
     } else if (part.wants_metadata && part.partition >= 0) {

@@ -20,6 +20,7 @@ struct Sender::Part {
   int64_t offset = -1;
   int64_t timestamp = -1;
   bool wants_metadata = false;
+  bool sent_alone = false;
 };
 
 // One batch. Lives until nobody waits for it and every report has arrived.

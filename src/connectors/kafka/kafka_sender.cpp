@@ -326,6 +326,7 @@ void Sender::delivered(const rd_kafka_message_t& record) {
 // A broker refuses a request as a whole, whichever of its records is to blame.
 void Sender::send_alone(const rd_kafka_message_t& record, Part& part) {
   if (!part.flight->target || part.error) return;  // abandoned or already failed
+  part.sent_alone = true;
   if (!alone_) alone_ = std::make_unique<Sender>(s_, uri_, settings_, one_by_one());
   const Result<void> opened = alone_->open();
   if (!opened || !alone_->usable()) {

@@ -172,7 +172,9 @@ void RouteLoop::prepare(Batch& batch) {
   for (Exchange& exchange : batch) {
     if (window_.pipelined()) bytes += exchange.message.body.raw().size();
     exchange.serial = ++s_.serial;
-    if (traits_.keyed) exchange.fix_order();
+    // A source that has fixed an empty order for a key keeps that order itself.
+    if (traits_.keyed && (exchange.key.empty() || !exchange.ordered_by().empty()))
+      exchange.fix_order();
     if (exchange.created == WallTime()) exchange.created = now;
     if (destinations_) attach(exchange, destinations_);
   }
@@ -402,7 +404,9 @@ async<> RouteLoop::run_next_late() {
 async<> RouteLoop::run_next_recovery() {
   RouteRunner::FailedSend failed = std::move(to_recover_.front());
   to_recover_.pop_front();
+  const bool retried = failed.exchange.failed();
   co_await runner_.recover(failed);
+  if (retried) attach(failed.exchange, std::make_shared<RetriedSend>());
   finish(std::move(failed.exchange), outcome_of(failed.exchange));
 }
 

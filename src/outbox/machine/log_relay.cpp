@@ -40,46 +40,6 @@ void LogRelay::on(relay::Woken, SteadyTime now) {
   next_read_at_ = now;
 }
 
-bool LogRelay::may_hand_out(SteadyTime now) const {
-  if (stopping_ || !leads(now) || target_.paused(now)) return false;
-  return target_.room(out_) > 0 && window_.room(out_, now) > 0;
-}
-
-void LogRelay::take(size_t max, SteadyTime now, LogEffects& out) {
-  if (!may_hand_out(now)) return;
-  max = std::min({max, target_.room(out_), window_.room(out_, now)});
-  out.rows.reserve(std::min(max, entries_.size()));
-  // Limit the rows per key, so that a hot key cannot fill the window and block the others.
-  const size_t key_max = std::max<size_t>(1, max / 4);
-  const auto hand_out = [&](uint64_t seq) {
-    Entry& e = *entry(seq);
-    e.state = State::out;
-    ++out_;
-    window_.went(e.bytes);
-    out.rows.push_back({seq, e.row});  // copied because the row can be released
-  };
-  while (!ready_.empty() && out.rows.size() < max) {
-    const auto [first, key] = *ready_.begin();
-    ready_.erase(ready_.begin());
-    if (!key) {
-      if (!hold_expired(*entry(first), now)) hand_out(first);
-      continue;
-    }
-    Key& k = key->second;
-    for (size_t n = 0; n < key_max && !k.waiting.empty() && out.rows.size() < max;) {
-      const uint64_t seq = k.waiting.front();
-      k.waiting.pop_front();
-      if (hold_expired(*entry(seq), now)) continue;
-      hand_out(seq);
-      ++k.out;
-      ++n;
-    }
-  }
-  if (!std::ranges::is_sorted(out.rows, {}, &LogHandOut::seq))
-    std::ranges::sort(out.rows, {}, &LogHandOut::seq);
-  if (!out.rows.empty()) target_.went(out.rows.size());
-}
-
 void LogRelay::on(logs::Rows rows, SteadyTime now) {
   for (LogRow& row : rows.rows) arrive(std::move(row), now);
   if (!rows.end) return;
@@ -112,7 +72,7 @@ void LogRelay::arrive(LogRow row, SteadyTime now) {
     hold(e, Hold());
   } else if (!stopping_) {
     key.waiting.push_back(seq);
-    if (key.out == 0 && key.waiting.size() == 1) ready_.emplace_hint(ready_.end(), seq, &*at);
+    if (may_start(key) && key.waiting.size() == 1) ready_.emplace_hint(ready_.end(), seq, &*at);
   }
 }
 
@@ -146,7 +106,8 @@ void LogRelay::hold_key(const std::string& name) {
 }
 
 void LogRelay::on(relay::SettledAll settled, SteadyTime now) {
-  for (relay::Settled& row : settled.rows) settle(std::move(row), now);
+  for (relay::Settled& row : settled.rows)
+    policy_.in_log_order ? settle_in_order(std::move(row), now) : settle(std::move(row), now);
 }
 
 void LogRelay::settle(relay::Settled settled, SteadyTime now) {
@@ -169,7 +130,8 @@ void LogRelay::settle(relay::Settled settled, SteadyTime now) {
     case relay::Fate::released: {
       put_back(seq, *e);
       // Released for an unknown reason: pause to avoid redelivering it in a tight loop.
-      if (e->state == State::waiting && !stopping_) target_.pause(slow_poll(policy_.poll_max), now);
+      if (e->state == State::waiting && !stopping_ && (key == keys_.end() || !key->second.repeats))
+        target_.pause(slow_poll(policy_.poll_max), now);
       break;
     }
     case relay::Fate::failed: fail(seq, *e, std::move(settled), now); break;
@@ -181,6 +143,7 @@ void LogRelay::settle(relay::Settled settled, SteadyTime now) {
 void LogRelay::release_key(Keys::iterator at) {
   Key& key = at->second;
   if (key.out > 0) return;
+  key.repeats = false;
   if (!key.waiting.empty()) {
     ready_.emplace(key.waiting.front(), &*at);
   } else if (!key.held && key.pending == 0) {
@@ -397,7 +360,10 @@ void LogRelay::on(relay::Stop, SteadyTime) {
 void LogRelay::on(relay::Abandon, SteadyTime) {
   for (Entry& e : entries_)
     if (e.state == State::out) e.state = State::waiting;
-  for (auto& [name, key] : keys_) key.out = 0;
+  for (auto& [name, key] : keys_) {
+    key.out = 0;
+    key.flying.clear();
+  }
   out_ = 0;
   window_.all_returned();
 }

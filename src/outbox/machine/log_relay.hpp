@@ -12,6 +12,8 @@
 // - The checkpoint is the contiguous prefix: it never passes a row that is neither done nor held.
 // - At most one group of a key is in flight, and none while the claim table has unsent held rows
 //   of that key.
+// - With `in_log_order`, a row does not wait for the earlier ones of its key, because the route
+//   keeps their order. If one is not done at its first try, those behind it are sent again.
 // - One relay at a time reads the log, under a lease; each checkpoint names the lease's token.
 // - A checkpoint whose result is unknown is looked up before anything else is written.
 // Pattern: Transaction Log Tailing and Polling Publisher (microservices.io).
@@ -55,6 +57,7 @@ struct LogPolicy : RetryPolicy {
   milliseconds ask_every{250};  // whether held keys are free again
   size_t ask_max = 500;
   WindowPolicy window;  // its bytes_max also limits the rows that wait
+  bool in_log_order = false;
 };
 
 struct LogRow {
@@ -105,15 +108,19 @@ struct TripAnswer {
   std::vector<std::string> held_keys;  // when asked to reload
   bool hold_all = false;
 };
+// Precedes the outcome of a row whose first send has failed.
+struct Retried {
+  uint64_t seq = 0;
+};
 // Whether the relay polls for rows; otherwise the source pushes them.
 struct Pull {
   bool on = true;
 };
 }  // namespace logs
 
-using LogEvent =
-    std::variant<relay::Tick, relay::Woken, relay::Take, relay::SettledAll, logs::LeaseAnswer,
-                 logs::TripAnswer, logs::Rows, logs::Pull, relay::Stop, relay::Abandon>;
+using LogEvent = std::variant<relay::Tick, relay::Woken, relay::Take, relay::SettledAll,
+                              logs::LeaseAnswer, logs::TripAnswer, logs::Rows, logs::Pull,
+                              logs::Retried, relay::Stop, relay::Abandon>;
 
 // Effects. Renews or claims the lease. After a new token, reading restarts at the last checkpoint.
 struct LogLease {
@@ -175,10 +182,14 @@ class LogRelay {
     State state = State::waiting;
     LogRow row;
     std::unique_ptr<Hold> hold;
-    size_t bytes = 0;  // of the columns in these two
+    std::unique_ptr<relay::Settled> outcome;  // that waits for those of earlier rows of its key
+    size_t bytes = 0;                         // of the columns in `row` and `hold`
+    bool retried = false;
   };
   struct Key {
     std::list<uint64_t> waiting;  // in order; an empty list allocates nothing
+    std::list<uint64_t> flying;   // in_log_order: those that are out
+    bool repeats = false;         // they can have overtaken an earlier one
     int out = 0;
     int pending = 0;    // holds not yet stored in the database
     bool held = false;  // the claim table has, or will have, unsent rows
@@ -193,6 +204,7 @@ class LogRelay {
   void on(logs::Rows rows, SteadyTime now);
   void on(relay::SettledAll settled, SteadyTime now);
   void on(logs::Pull pull, SteadyTime now);
+  void on(logs::Retried row, SteadyTime now);
   void on(relay::Stop, SteadyTime now);
   void on(relay::Abandon, SteadyTime now);
   void on(relay::Take, SteadyTime) {}
@@ -201,6 +213,10 @@ class LogRelay {
   Entry* entry(uint64_t seq);
   void arrive(LogRow row, SteadyTime now);
   void settle(relay::Settled settled, SteadyTime now);
+  void settle_in_order(relay::Settled settled, SteadyTime now);
+  bool may_start(const Key& key) const {
+    return key.out == 0 || (policy_.in_log_order && !key.repeats);
+  }
   void fail(uint64_t seq, Entry& e, relay::Settled settled, SteadyTime now);
   void put_back(uint64_t seq, Entry& e);
   void hold(Entry& e, Hold how);

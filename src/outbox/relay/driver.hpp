@@ -23,6 +23,7 @@
 #include "rt/machine_driver.hpp"
 #include "rt/periodic_task.hpp"
 #include "rt/task_group.hpp"
+#include "spi/attachments/late_send.hpp"
 #include "spi/capabilities.hpp"
 
 namespace drom::outbox {
@@ -145,6 +146,9 @@ class RelayDriver final : public RelayConsumer, public HoldAware, public KnowsDu
         held.push_back(std::move(receipt));
         continue;
       }
+      if constexpr (Work::kReadsLog)
+        if (r_.options.in_log_order && attached<RetriedSend>(receipt.exchange))
+          r_.step(logs::Retried{delivery & ~kTag});
       // Claimed rows are counted when they are marked; rows of a log get no mark.
       if (Work::kReadsLog && receipt.outcome == Outcome::done) ++r_.monitor.stats.sent;
       ours.rows.push_back(
@@ -272,6 +276,12 @@ class RelayDriver final : public RelayConsumer, public HoldAware, public KnowsDu
       if (exchange) {
         exchange->delivery = kTag | static_cast<uint64_t>(ticket);
         exchange->kept = true;
+        if (Work::kReadsLog && r_.options.in_log_order) {
+          // The machine keeps the order of the key, so the engine must not wait for it.
+          std::string own = std::exchange(exchange->key, {});
+          exchange->fix_order();
+          exchange->key = std::move(own);
+        }
         exchange->redelivered = tried || r_.crashes.may_have_run(*exchange);
         batch.push_back(std::move(*exchange));
         continue;

@@ -77,6 +77,7 @@ class LogWork {
     out.poll_max = policy.poll_max;
     out.pause = policy.pause;
     out.window = policy.window;
+    out.in_log_order = r_.options.in_log_order;
     // The stream only occasionally reports a position without rows.
     if (r_.options.mode == Mode::cdc) out.lazy_delay = kSoon;
     return Machine(out);

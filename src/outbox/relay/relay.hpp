@@ -75,6 +75,7 @@ struct OutboxOptions {
   size_t window = 512;         // in its place, where a route only sends to a broker at its end
   size_t together_max = 2000;  // in its place, where these sends share a transaction
   CdcOptions cdc;
+  bool in_log_order = false;        // see LogRelay; needs an in_flight_max of 1
   OtherLog other_log;               // with Mode::cdc
   bool tableless = false;           // cdc: events are written to the write-ahead log only
   int64_t rotate_bytes = 64 << 20;  // log mode: a table of this size is followed by the next one

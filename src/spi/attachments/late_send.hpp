@@ -18,6 +18,9 @@ struct LateSend {
   size_t index = 0;              // in the first batch
 };
 
+// On an exchange whose first send has failed, so that later ones can have overtaken it.
+struct RetriedSend {};
+
 inline bool is_late(const Exchange& exchange) {
   return exchange.attachments && attached<LateSend>(exchange);
 }
