@@ -8,6 +8,7 @@
 #include "base/base64.hpp"
 #include "base/hex.hpp"
 #include "base/lazy_library.hpp"
+#include "expr/digest.hpp"
 #include "expr/functions.hpp"
 #include "expr/scan.hpp"
 
@@ -68,17 +69,9 @@ Result<Operand> digest(const Call& c, const std::string& data, const std::string
   if (!name) return name.error();
   const Result<std::string> encoding = c.size() > at + 1 ? c.text(at + 1) : std::string("hex");
   if (!encoding) return encoding.error();
-  const Result<const EVP_MD*> algorithm = algorithm_named(*name);
-  if (!algorithm) return algorithm.error();
-  std::array<unsigned char, EVP_MAX_MD_SIZE> out{};
-  unsigned size = 0;
-  const auto* const bytes = reinterpret_cast<const unsigned char*>(data.data());
-  const bool done =
-      key.empty() ? EVP_Digest(bytes, data.size(), out.data(), &size, *algorithm, nullptr) == 1
-                  : HMAC(*algorithm, key.data(), static_cast<int>(key.size()), bytes, data.size(),
-                         out.data(), &size) != nullptr;
-  if (!done) return data_error("OpenSSL refuses the algorithm " + *name);
-  return encoded({reinterpret_cast<const char*>(out.data()), size}, *encoding);
+  const Result<std::string> bytes = digest_of(*name, data, key);
+  if (!bytes) return bytes.error();
+  return encoded(*bytes, *encoding);
 }
 
 // hash(value[, algorithm[, encoding]])
@@ -137,5 +130,20 @@ constexpr Function kDigestFunctions[] = {
 }  // namespace
 
 std::span<const Function> digest_functions() { return kDigestFunctions; }
+
+Result<std::string> digest_of(const std::string& name, std::string_view data,
+                              std::string_view key) {
+  const Result<const EVP_MD*> algorithm = algorithm_named(name);
+  if (!algorithm) return algorithm.error();
+  std::array<unsigned char, EVP_MAX_MD_SIZE> out{};
+  unsigned size = 0;
+  const auto* const bytes = reinterpret_cast<const unsigned char*>(data.data());
+  const bool done =
+      key.empty() ? EVP_Digest(bytes, data.size(), out.data(), &size, *algorithm, nullptr) == 1
+                  : HMAC(*algorithm, key.data(), static_cast<int>(key.size()), bytes, data.size(),
+                         out.data(), &size) != nullptr;
+  if (!done) return data_error("OpenSSL refuses the algorithm " + name);
+  return std::string(reinterpret_cast<const char*>(out.data()), size);
+}
 
 }  // namespace drom::expr

@@ -28,12 +28,16 @@ std::string subject_path(const std::string& subject) {
 }
 
 Document document_of(const Value& answer) {
-  const int64_t id = member(answer, "id").to_int().value_or(0);
+  const auto id_in = [&](const char* name) {
+    const int64_t id = member(answer, name).to_int().value_or(0);
+    return id > 0 && id <= INT32_MAX ? static_cast<uint32_t>(id) : 0;
+  };
   Document out{.type = member(answer, "schemaType").to_text(),
                .text = member(answer, "schema").to_text(),
-               .id = id > 0 && id <= INT32_MAX ? static_cast<uint32_t>(id) : 0,
+               .id = id_in(id_in("contentId") == 0 ? "id" : "contentId"),
                .guid = member(answer, "guid").to_text(),
-               .version = member(answer, "version").to_text()};
+               .version = member(answer, "version").to_text(),
+               .global_id = id_in("globalId")};
   if (out.type.empty()) out.type = kAvro;
   const Value references = member(answer, "references");
   if (references.is_list())
@@ -213,6 +217,18 @@ async<Result<Document>> Client::find(std::string subject, Document schema, bool 
   co_return co_await call(lookup, request);  // older registries answer with the id alone
 }
 
+async<Result<Document>> Client::find_artifact(std::string name, std::string schema,
+                                              bool registers) {
+  const std::string artifact = boost::urls::encode(name, boost::urls::unreserved_chars);
+  const std::string path = registers ? "?ifExists=RETURN_OR_UPDATE&" : "/" + artifact + "/meta?";
+  Result<Document> found = co_await call("/groups/default/artifacts" + path + "canonical=true",
+                                         std::move(schema), artifact);
+  if (!found && !registers && found.error().refused())
+    found.error().hint =
+        "register the schema as " + artifact + ", or set apicurio.registry.auto-register";
+  co_return found;
+}
+
 async<Result<void>> Client::resolve(std::vector<Reference>& references, Texts& texts,
                                     size_t depth) {
   for (Reference& reference : references) {
@@ -240,9 +256,9 @@ async<Result<void>> Client::resolve(std::vector<Reference>& references, Texts& t
   co_return Result<void>();
 }
 
-async<Result<Document>> Client::call(std::string path, std::string body) {
+async<Result<Document>> Client::call(std::string path, std::string body, std::string artifact) {
   for (size_t left = servers_.size();; --left) {
-    Result<Document> out = co_await ask(servers_.front(), path, body);
+    Result<Document> out = co_await ask(servers_.front(), path, body, artifact);
     ++tally_->requests[outcome_of(out)];
     if (out || !out.error().retryable()) co_return out;
     std::ranges::rotate(servers_, servers_.begin() + 1);
@@ -251,7 +267,7 @@ async<Result<Document>> Client::call(std::string path, std::string body) {
 }
 
 async<Result<Document>> Client::ask(const Server& server, const std::string& path,
-                                    const std::string& body) {
+                                    const std::string& body, const std::string& artifact) {
   const milliseconds budget = server.options.response_timeout;
   http::WireRequest request;
   request.idempotent = true;
@@ -267,8 +283,12 @@ async<Result<Document>> Client::ask(const Server& server, const std::string& pat
   else if (!token->secret.empty())
     request.head += "Authorization: Bearer " + token->secret + "\r\n";
   if (!body.empty()) {
-    request.head += "Content-Type: application/vnd.schemaregistry.v1+json\r\nContent-Length: " +
-                    std::to_string(body.size()) + "\r\n";
+    request.head +=
+        artifact.empty()
+            ? "Content-Type: application/vnd.schemaregistry.v1+json"
+            : "Content-Type: application/json\r\nX-Registry-ArtifactType: AVRO\r\nX-Registry-ArtifactId: " +
+                  artifact;
+    request.head += "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n";
     request.body = body;
   }
   request.head += "\r\n";

@@ -23,6 +23,7 @@ struct Document {
   uint32_t id = 0;
   std::string guid = {};
   std::string version = {};
+  uint32_t global_id = 0;  // Apicurio's id of the version; `id` is that of its content
 };
 
 // Ids are counted per context, and the registry finds the context by the subject, if there is one.
@@ -38,6 +39,8 @@ class Client {
   async<Result<Document>> get(std::string path);
   // Finds the schema in the subject. With `registers` it is added if it is missing.
   async<Result<Document>> find(std::string subject, Document schema, bool registers);
+  // The same for Avro through Apicurio's own API, in the default group.
+  async<Result<Document>> find_artifact(std::string name, std::string schema, bool registers);
   // Adds the texts of all references, direct or not, and replaces "latest" by a number.
   async<Result<void>> resolve(std::vector<Reference>& references, Texts& texts, size_t depth = 0);
 
@@ -49,9 +52,9 @@ class Client {
   };
 
   Result<Server> server(const std::string& url, const Config& config) const;
-  async<Result<Document>> call(std::string path, std::string body);
+  async<Result<Document>> call(std::string path, std::string body, std::string artifact = {});
   async<Result<Document>> ask(const Server& server, const std::string& path,
-                              const std::string& body);
+                              const std::string& body, const std::string& artifact);
 
   std::shared_ptr<http::HttpClient> http_;
   credentials::Login login_;

@@ -13,7 +13,7 @@ Error not_fetched() {
                "use it in the steps marshal and unmarshal");
 }
 
-class RegistryFormat final : public FetchingFormat {
+class RegistryFormat final : public FetchingFormat, public SchemaDirectory {
  public:
   RegistryFormat(const Config& config, OwnSchema own, Client client, BuildContext& context)
       : schemas_(config, std::move(own), std::move(client), context),
@@ -39,6 +39,10 @@ class RegistryFormat final : public FetchingFormat {
     std::string key = schemas_.key_of(*id, headers);
     if (!schemas_.is_fresh(key)) out = co_await schemas_.fetch(std::move(key));
     co_return out;
+  }
+
+  async<Result<uint32_t>> id_of(std::string subject, std::string schema, Id kind) override {
+    return schemas_.id_of(std::move(subject), std::move(schema), kind);
   }
 
   // A header from an earlier record would override the prefix, so it never stays.

@@ -97,6 +97,20 @@ async<Result<void>> Schemas::fetch(std::string key) {
   co_return remember(key, std::move(loaded));
 }
 
+async<Result<uint32_t>> Schemas::id_of(std::string subject, std::string avro,
+                                       SchemaDirectory::Id kind) {
+  const bool registers = config_.flag("autoRegisterSchemas");
+  const Document schema{.type = std::string(kAvro), .text = std::move(avro)};
+  auto asking = kind == SchemaDirectory::Id::confluent
+                    ? client_.find(subject, schema, registers)
+                    : client_.find_artifact(subject, schema.text, registers);
+  const Result<Document> found = co_await std::move(asking);
+  if (!found) co_return found.error();
+  const uint32_t id = kind == SchemaDirectory::Id::global ? found->global_id : found->id;
+  if (id == 0) co_return Error(ErrorKind::denied, "the schema registry has answered without an id");
+  co_return id;
+}
+
 Result<void> Schemas::remember(const std::string& key, Result<Schema> loaded) {
   const SteadyTime now = s_.clock.steady();
   if (loaded) {

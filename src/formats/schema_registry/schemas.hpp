@@ -4,6 +4,7 @@
 #include "formats/schema_registry/options.hpp"
 #include "rt/gate.hpp"
 #include "spi/fetching_format.hpp"
+#include "spi/schema_directory.hpp"
 
 namespace drom::schema_registry {
 
@@ -30,6 +31,7 @@ class Schemas {
   // Errors: data if a record's own schema is unknown or unusable; others hold for all messages.
   async<Result<void>> fetch(std::string key);
   const Schema* find(std::string_view key) const;
+  async<Result<uint32_t>> id_of(std::string subject, std::string avro, SchemaDirectory::Id kind);
 
  private:
   struct Failure {
