@@ -112,7 +112,8 @@ void append_real(std::string& out, std::string_view text) {
 }
 
 void append_decimal(std::string& out, std::string_view text, int32_t modifier,
-                    Encoding::Decimals mode) {
+                    const Encoding& encoding) {
+  const Encoding::Decimals mode = encoding.decimals;
   const bool finite = is_digit(text.back());
   if (mode == Encoding::Decimals::real) return append_real(out, text);
   if (mode == Encoding::Decimals::text)
@@ -122,8 +123,9 @@ void append_decimal(std::string& out, std::string_view text, int32_t modifier,
                                              : "POSITIVE_INFINITY");
   if (!finite) return static_cast<void>(out += "null");
   if (modifier >= 0) {
-    // The scale is a signed number of 11 bits. If it is negative, the text ends with zeros for it.
-    const int scale = (((modifier - 4) & 0x7FF) ^ 0x400) - 0x400;
+    if (encoding.decimals_as_numbers) return static_cast<void>(out += text);
+    // With a negative scale, the text ends with zeros for it.
+    const int scale = scale_of(modifier);
     text.remove_suffix(std::min(text.size(), static_cast<size_t>(std::max(0, -scale))));
     return append_word(out, unscaled(text));
   }
@@ -246,8 +248,6 @@ void append_hstore(std::string& out, std::string_view text) {
 void append_scalar(std::string& out, const Value& value, const Type& type,
                    const Encoding& encoding) {
   std::string_view text = value.raw();
-  const bool connect = encoding.times == Encoding::Times::connect;
-  const bool coarse = type.modifier >= 0 && type.modifier <= 3;
   switch (text.empty() ? kText : type.oid) {
     case kBool: out += text == "t" ? "true" : "false"; return;
     case kInt2:
@@ -256,17 +256,15 @@ void append_scalar(std::string& out, const Value& value, const Type& type,
     case kOid: out += text; return;
     case kFloat4:
     case kFloat8: return append_real(out, text);
-    case kNumeric: return append_decimal(out, text, type.modifier, encoding.decimals);
-    case kMoney: return append_decimal(out, money_digits(text), kTwoDecimals, encoding.decimals);
+    case kNumeric: return append_decimal(out, text, type.modifier, encoding);
+    case kMoney: return append_decimal(out, money_digits(text), kTwoDecimals, encoding);
     case kDate:
       if (text.ends_with("infinity"))
         return static_cast<void>(out += text[0] == '-' ? kDateMin : kDateMax);
       return append_json(out, Value(take_date(text)));
-    case kTime: {
-      const bool in_ms = connect || (coarse && encoding.times == Encoding::Times::adaptive);
-      return append_json(out, Value(take_clock_us(text) / (in_ms ? 1000 : 1)));
-    }
-    case kTimestamp: return append_timestamp(out, text, connect || coarse);
+    case kTime:
+      return append_json(out, Value(take_clock_us(text) / (counts_ms(type, encoding) ? 1000 : 1)));
+    case kTimestamp: return append_timestamp(out, text, counts_ms(type, encoding));
     case kTimestamptz:
       return append_zoned(out, text, type.modifier < 0 ? 6 : static_cast<size_t>(type.modifier));
     case kTimetz: return append_zoned_time(out, text);
@@ -283,17 +281,33 @@ void append_scalar(std::string& out, const Value& value, const Type& type,
 }
 
 void append_elements(std::string& out, const Value& value, const Type& type,
-                     const Encoding& encoding) {
+                     const Encoding& encoding, bool inner = false) {
   if (!value.is_list()) return append_scalar(out, value, type, encoding);
-  out += '[';
+
+  const bool flat = encoding.flat_arrays && inner;
+  if (!flat) out += '[';
   for (const Value& element : *value.as_list()) {
     if (&element != value.as_list()->data()) out += ',';
-    append_elements(out, element, type, encoding);
+    append_elements(out, element, type, encoding, true);
   }
-  out += ']';
+  if (!flat) out += ']';
 }
 
 }  // namespace
+
+bool counts_ms(const Type& type, const Encoding& encoding) {
+  const bool coarse = type.modifier >= 0 && type.modifier <= 3;
+  return encoding.times == Encoding::Times::connect ||
+         (coarse && (type.oid == kTimestamp || encoding.times == Encoding::Times::adaptive));
+}
+
+bool is_written_as_text(uint32_t oid) {
+  constexpr uint32_t kConverted[] = {kBool,   kInt2,      kInt4,        kInt8,   kOid,
+                                     kFloat4, kFloat8,    kNumeric,     kMoney,  kDate,
+                                     kTime,   kTimestamp, kTimestamptz, kTimetz, kInterval,
+                                     kBytea,  kBit,       kVarbit,      kPoint,  kHstore};
+  return std::ranges::count(kConverted, oid) == 0;
+}
 
 void append_connect_json(std::string& out, const Value& text, const Type& type,
                          const Encoding& encoding) {

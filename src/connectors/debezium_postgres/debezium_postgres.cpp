@@ -104,6 +104,8 @@ outbox::OutboxOptions relay_options(const Config& config, const Options& options
     out.window = out.together_max = out.in_flight_max;
   else
     out.policy.window.max = out.together_max;
+  out.in_log_order = options.commit_order;
+  if (out.in_log_order) out.in_flight_max = 1;  // sends to a broker still fill the window
   out.policy.attempts_max = static_cast<int>(config.integer("maximumAttempts"));
   out.policy.retry = {
       config.duration("initialDelay"), 2,
@@ -169,7 +171,7 @@ class CaptureEndpoint final : public Endpoint,
 };
 
 Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildContext& context) {
-  Result<Options> options = read_options(config);
+  Result<Options> options = read_options(config, context);
   if (!options) return options.error();
   const Result<sql::Database*> database = database_of(config, options->uri, context);
   if (!database) return database.error();

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/value_wire.hpp"
+#include "connectors/debezium_postgres/records/table.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/message.hpp"
@@ -21,205 +23,12 @@ using outbox::kColLater;
 using outbox::kColPayload;
 using outbox::kColType;
 
+constexpr const char* kTopicHeader = "CamelDebeziumIdentifier";
+constexpr size_t kSchemaIdsMax = 10'000;
 // A held row has body and headers as JSON, and once more with their kinds in this member.
 constexpr std::string_view kExact = "drom.exact";
 
 int64_t us_of(WallTime time) { return time.time_since_epoch() / microseconds(1); }
-
-class Writer {
- public:
-  Writer(const Options& options, Change& change, WallTime now, std::vector<LogRow>& out)
-      : options_(options), change_(change), shape_(*change.shape), now_(now), out_(out) {}
-
-  // As in Debezium, a changed key is a delete and an insert.
-  void write() {
-    List& before = change_.before;
-    List& after = change_.after;
-    List none;
-    if (options_.router) return route();
-    if (change_.operation == 'd') return remove(none);
-    if (change_.operation != 'u' || before.empty() ||
-        std::ranges::all_of(shape_.key, [&](size_t i) { return before[i] == after[i]; }))
-      return add(change_.operation, after, before, after);
-    const std::string old_key = key_json(before);
-    remove(after);
-    add('c', after, none, after);
-    out_.back().columns[kColHeaders].object().append("__debezium.oldkey", old_key);
-  }
-
- private:
-  void remove(const List& moved_to) {
-    List none;
-    const size_t first = out_.size();
-    if (options_.format != Format::unwrapped) add('d', change_.before, change_.before, none);
-    if (options_.format == Format::unwrapped || options_.tombstones)
-      add(0, change_.before, none, none);
-    for (size_t i = first; i < out_.size() && !moved_to.empty(); ++i)
-      out_[i].columns[kColHeaders].object().append("__debezium.newkey", key_json(moved_to));
-  }
-
-  List& add_row(std::string key, std::string id) {
-    LogRow& row = out_.emplace_back();
-    row.columns.resize(kColLater + 1);
-    row.columns[kColKey] = key;
-    row.key = std::move(key);
-    row.columns[kColEventId] = std::move(id);
-    row.columns[kColType] = shape_.name;
-    row.columns[kColCreatedAt] = change_.time;
-    return row.columns;
-  }
-
-  // A tombstone has no operation. `keyed` is the row that has the key.
-  void add(char operation, const List& keyed, const List& before, List& after) {
-    const bool plain = options_.format == Format::row;
-    const bool has_key = !shape_.key.empty() && !keyed.empty();
-    List& columns = add_row(order_key(shape_, keyed),
-                            parts_ == 0 ? change_.id : change_.id + "-" + std::to_string(parts_));
-    ++parts_;
-    Object headers;
-    headers.reserve(plain ? 8 : 4);
-    headers.append(std::string(kEventId), columns[kColEventId]);
-    headers.append("CamelDebeziumIdentifier", shape_.topic);
-    if (operation != 0) headers.append("CamelDebeziumOperation", std::string(1, operation));
-    if (has_key && !plain) headers.append("outbox.key", key_json(keyed));
-    if (has_key && plain) {
-      Object key;
-      for (const size_t i : shape_.key)
-        key.append(shape_.columns[i].name, plain_value(keyed[i], shape_.columns[i].type));
-      const Value value(std::move(key));
-      headers.append("outbox.key", to_json(value));
-      headers.append("CamelDebeziumKey", value);
-    }
-    if (plain && operation != 0) {
-      headers.append("CamelDebeziumSourceMetadata", source());
-      headers.append("CamelDebeziumTimestamp", us_of(now_) / 1000);
-      if (!before.empty()) headers.append("CamelDebeziumBefore", plain_row(before));
-    }
-    columns[kColHeaders] = std::move(headers);
-    if (options_.format == Format::envelope && operation != 0) {
-      columns[kColPayload] = envelope(operation, before, after);
-    } else if (plain && !after.empty()) {
-      columns[kColPayload] = plain_row(std::move(after));
-    } else if (!after.empty()) {
-      std::string json;
-      append_row(json, after);
-      columns[kColPayload] = std::move(json);
-    }
-  }
-
-  Object plain_row(List row) const {
-    Object out;
-    out.reserve(row.size());
-    for (size_t i = 0; i < row.size(); ++i)
-      if (const Shape::Column& column = shape_.columns[i]; column.shown)
-        out.append(column.name, plain_value(std::move(row[i]), column.type));
-    return out;
-  }
-
-  Object source() const {
-    Object out;
-    out.reserve(9);
-    out.append("connector", "postgresql");
-    out.append("name", options_.topic_prefix);
-    out.append("ts_ms", us_of(change_.time) / 1000);
-    out.append("snapshot", change_.operation == 'r' ? "true" : "false");
-    out.append("db", shape_.database);
-    out.append("schema", shape_.schema);
-    out.append("table", shape_.table);
-    out.append("txId", int64_t{change_.xid});
-    out.append("lsn", static_cast<int64_t>(change_.lsn));
-    return out;
-  }
-
-  void append_member(std::string& out, const List& row, size_t i) const {
-    if (out.back() != '{') out += ',';
-    append_connect_json(out += shape_.columns[i].json_name, row[i], shape_.columns[i].type,
-                        options_.encoding);
-  }
-
-  std::string key_json(const List& row) const {
-    std::string out = "{";
-    for (const size_t i : shape_.key) append_member(out, row, i);
-    return std::move(out) + '}';
-  }
-
-  void append_row(std::string& out, const List& row) const {
-    if (row.empty()) return static_cast<void>(out += "null");
-    out += '{';
-    for (size_t i = 0; i < row.size(); ++i)
-      if (shape_.columns[i].shown) append_member(out, row, i);
-    out += '}';
-  }
-
-  static void append_times(std::string& out, WallTime time) {
-    const std::string us = std::to_string(us_of(time));
-    out.append(R"(,"ts_ms":)").append(us, 0, us.size() - 3).append(R"(,"ts_us":)").append(us);
-    out.append(R"(,"ts_ns":)").append(us).append("000}");
-  }
-
-  std::string envelope(char operation, const List& before, const List& after) const {
-    std::string out;
-    out.reserve(480 + shape_.source_json.size() + bytes_in(before) + bytes_in(after) +
-                20 * (before.size() + after.size()));
-    append_row(out += R"({"before":)", before);
-    append_row(out += R"(,"after":)", after);
-    out.append(R"(,"source":{"version":"drom","connector":"postgresql",)")
-        .append(shape_.source_json);
-    out.append(operation == 'r' ? R"(,"snapshot":"true")" : R"(,"snapshot":"false")");
-    append_json(out += R"(,"sequence":null,"xmin":null,"txId":)", int64_t{change_.xid});
-    append_json(out += R"(,"lsn":)", static_cast<int64_t>(change_.lsn));
-    append_times(out, change_.time);
-    out.append(R"(,"transaction":null,"op":")").append(1, operation).append("\"");
-    append_times(out, now_);
-    return out;
-  }
-
-  // Debezium's outbox router, as the relay of its table has it.
-  void route() {
-    const outbox::TableShape& table = options_.router->shape;
-    std::optional<Error> error;
-    const auto value_of = [&](const outbox::Column& wanted) {
-      const auto at = std::ranges::find(shape_.columns, wanted.name, &Shape::Column::name);
-      if (at != shape_.columns.end())
-        return plain_value(change_.after[static_cast<size_t>(at - shape_.columns.begin())],
-                           at->type);
-      if (wanted && !wanted.optional)
-        error = Error(ErrorKind::data, "table " + shape_.name + " has no column " + wanted.name);
-      return Value();
-    };
-    RelayRow row;
-    row.columns.resize(outbox::kColExtras);
-    row.columns[kColEventId] = value_of(table.event_id);
-    row.columns[kColKey] = value_of(table.key);
-    row.columns[kColType] = value_of(table.type);
-    row.columns[kColPayload] = value_of(table.payload);
-    row.columns[kColCreatedAt] = table.created ? value_of(table.created) : Value(change_.time);
-    for (const outbox::Column& extra : table.extras) row.columns.push_back(value_of(extra));
-    const std::string id = row.columns[kColEventId].to_text();
-    List& columns =
-        add_row(outbox::store_key(row.columns[kColKey]).to_text(), id.empty() ? change_.id : id);
-    Result<Exchange> event = outbox::restore_foreign(table, options_.router->event, std::move(row));
-    if (!event) error = event.error();
-    Object headers;
-    if (error) {
-      columns[kColLater] = error->message();
-      columns[kColPayload] = plain_row(change_.after);
-    } else {
-      columns[kColPayload] = std::move(event->message.body);
-      for (const Headers::Entry& header : event->message.headers)
-        if (header.first != "outbox.attempts" && header.first != "outbox.eventId")
-          headers.append(header.first, header.second);
-    }
-    columns[kColHeaders] = std::move(headers);
-  }
-
-  const Options& options_;
-  Change& change_;
-  const Shape& shape_;
-  WallTime now_;
-  std::vector<LogRow>& out_;
-  int parts_ = 0;
-};
 
 Value shown_body(const Value& body) {
   return body.is_null() || body.is_text() ? body : Value(to_json(body));
@@ -260,8 +69,261 @@ Result<void> restore_held(List& columns) {
 
 }  // namespace
 
-void add_messages(const Options& options, Change& change, WallTime now, std::vector<LogRow>& out) {
-  if (change.shape) Writer(options, change, now, out).write();
+class Messages::Writer {
+ public:
+  Writer(Messages& messages, Change& change, WallTime now, std::vector<LogRow>& out)
+      : messages_(messages),
+        options_(messages.options_),
+        change_(change),
+        shape_(*change.shape),
+        table_(*shape_.records),
+        now_(now),
+        out_(out) {
+    if (!table_.has_masks()) return;
+    masked_before_ = table_.masked(change.before);
+    masked_after_ = table_.masked(change.after);
+  }
+
+  // As in Debezium, a changed key is a delete and an insert.
+  bool write() {
+    const List &old_key = change_.before, &key = change_.after;
+    if (options_.router) return route();
+    if (change_.operation == 'd') return remove(none_);
+    if (change_.operation != 'u' || old_key.empty() ||
+        std::ranges::all_of(table_.key(), [&](size_t i) { return old_key[i] == key[i]; }))
+      return add(change_.operation, {before(), after(), key, none_});
+    return remove(key) && add('c', {none_, after(), key, old_key});
+  }
+
+ private:
+  // Only keys are read from the rows of change_ itself.
+  List& before() { return table_.has_masks() ? masked_before_ : change_.before; }
+  List& after() { return table_.has_masks() ? masked_after_ : change_.after; }
+
+  bool remove(const List& moved_to) {
+    const bool unwrapped = options_.format == Format::unwrapped;
+    if (!unwrapped && !add('d', {before(), none_, change_.before, moved_to})) return false;
+    return !(unwrapped || options_.tombstones) || add(0, {none_, none_, change_.before, moved_to});
+  }
+
+  List& add_row(std::string key, std::string id) {
+    LogRow& row = out_.emplace_back();
+    row.columns.resize(kColLater + 1);
+    row.columns[kColKey] = key;
+    row.key = std::move(key);
+    row.columns[kColEventId] = std::move(id);
+    row.columns[kColType] = shape_.name;
+    row.columns[kColCreatedAt] = change_.time;
+    return row.columns;
+  }
+
+  // A tombstone has no operation.
+  bool add(char operation, Content content) {
+    const bool plain = options_.format == Format::row;
+    List& columns = add_row(order_key(shape_, content.key),
+                            parts_ == 0 ? change_.id : change_.id + "-" + std::to_string(parts_));
+    ++parts_;
+    Object& headers = (columns[kColHeaders] = Object()).object();
+    headers.reserve(plain ? 8 : 4);
+    headers.append(std::string(kEventId), columns[kColEventId]);
+    headers.append(kTopicHeader, plain ? Value(shape_.topic) : Value());
+    if (operation != 0) headers.append("CamelDebeziumOperation", std::string(1, operation));
+    if (plain) return add_plain(operation, content, headers, columns[kColPayload]);
+    content.commit_us = us_of(change_.time);
+    content.read_us = us_of(now_);
+    content.xid = change_.xid;
+    content.lsn = static_cast<int64_t>(change_.lsn);
+    return follow(table_.plan_change(operation, content), content, kTopicHeader);
+  }
+
+  // Completes the last row, or takes it back.
+  bool follow(const Result<RecordPlan*>& plan, const Content& content, const char* topic_header) {
+    if (!plan) messages_.error_ = plan.error();
+    if (!plan || (*plan)->dropped) {
+      out_.pop_back();
+      return plan.ok();
+    }
+    List& columns = out_.back().columns;
+    Object& headers = columns[kColHeaders].object();
+    headers.set(topic_header, (*plan)->topic);
+    return messages_.write(**plan, content, headers, columns[kColPayload]);
+  }
+
+  bool add_plain(char operation, const Content& content, Object& headers, Value& body) {
+    if (!table_.key().empty() && !content.key.empty()) {
+      Object key;
+      for (const size_t i : table_.key())
+        key.append(shape_.columns[i].name, plain_value(content.key[i], shape_.columns[i].type));
+      const Value value(std::move(key));
+      headers.append("outbox.key", to_json(value));
+      headers.append("CamelDebeziumKey", value);
+    }
+    if (operation != 0) {
+      headers.append("CamelDebeziumSourceMetadata", source());
+      headers.append("CamelDebeziumTimestamp", us_of(now_) / 1000);
+      if (!content.before.empty()) headers.append("CamelDebeziumBefore", plain_row(content.before));
+    }
+    if (!content.other_key.empty())
+      headers.append(other_key_header(operation), key_json(content.other_key));
+    if (!content.after.empty()) body = plain_row(std::move(after()));
+    return true;
+  }
+
+  Object plain_row(List row) const {
+    Object out;
+    out.reserve(row.size());
+    for (size_t i = 0; i < row.size(); ++i)
+      if (const Shape::Column& column = shape_.columns[i]; column.shown)
+        out.append(column.name, plain_value(std::move(row[i]), column.type));
+    return out;
+  }
+
+  Object source() const {
+    Object out;
+    out.reserve(9);
+    out.append("connector", "postgresql");
+    out.append("name", options_.topic_prefix);
+    out.append("ts_ms", us_of(change_.time) / 1000);
+    out.append("snapshot", change_.operation == 'r' ? "true" : "false");
+    out.append("db", shape_.database);
+    out.append("schema", shape_.schema);
+    out.append("table", shape_.table);
+    out.append("txId", int64_t{change_.xid});
+    out.append("lsn", static_cast<int64_t>(change_.lsn));
+    return out;
+  }
+
+  std::string key_json(const List& row) const {
+    return "{" +
+           separated(table_.key(), ",",
+                     [&](size_t i) {
+                       std::string member = to_json(shape_.columns[i].name) + ":";
+                       append_connect_json(member, row[i], shape_.columns[i].type,
+                                           options_.encoding);
+                       return member;
+                     }) +
+           "}";
+  }
+
+  // Debezium's outbox router, as the relay of its table has it.
+  bool route() {
+    const outbox::TableShape& table = options_.router->shape;
+    std::optional<Error> error;
+    const auto value_of = [&](const outbox::Column& wanted) {
+      const auto at = std::ranges::find(shape_.columns, wanted.name, &Shape::Column::name);
+      if (at != shape_.columns.end())
+        return plain_value(after()[static_cast<size_t>(at - shape_.columns.begin())], at->type);
+      if (wanted && !wanted.optional)
+        error = Error(ErrorKind::data, "table " + shape_.name + " has no column " + wanted.name);
+      return Value();
+    };
+    RelayRow row;
+    row.columns.resize(outbox::kColExtras);
+    row.columns[kColEventId] = value_of(table.event_id);
+    row.columns[kColKey] = value_of(table.key);
+    row.columns[kColType] = value_of(table.type);
+    row.columns[kColPayload] = value_of(table.payload);
+    row.columns[kColCreatedAt] = table.created ? value_of(table.created) : Value(change_.time);
+    for (const outbox::Column& extra : table.extras) row.columns.push_back(value_of(extra));
+    const std::string id = row.columns[kColEventId].to_text();
+    List& columns =
+        add_row(outbox::store_key(row.columns[kColKey]).to_text(), id.empty() ? change_.id : id);
+    Result<Exchange> event = outbox::restore_foreign(table, options_.router->event, std::move(row));
+    if (!event) error = event.error();
+    Object headers;
+    if (error) {
+      columns[kColLater] = error->message();
+      columns[kColPayload] = plain_row(after());
+    } else {
+      columns[kColPayload] = std::move(event->message.body);
+      for (const Headers::Entry& header : event->message.headers)
+        if (header.first != "outbox.attempts" && header.first != "outbox.eventId")
+          headers.append(header.first, header.second);
+    }
+    columns[kColHeaders] = std::move(headers);
+    if (!options_.records->converts()) return true;
+    const Content content{none_, after(), none_, none_};
+    // Its retry would send the row as it is, past the transforms.
+    if (error) {
+      if (!options_.records->transforms.empty()) messages_.error_ = error;
+      return !messages_.error_;
+    }
+    const std::string topic(event->message.headers.text("outbox.topic"));
+    return follow(table_.plan_event(topic, !columns[kColPayload].is_null(), content), content,
+                  "outbox.topic");
+  }
+
+  Messages& messages_;
+  const Options& options_;
+  Change& change_;
+  const Shape& shape_;
+  TableRecords& table_;
+  List masked_before_, masked_after_, none_;
+  WallTime now_;
+  std::vector<LogRow>& out_;
+  int parts_ = 0;
+};
+
+bool Messages::add(Change& change, WallTime now, std::vector<LogRow>& out) {
+  if (!change.shape) return true;
+  for (const std::string& warning : change.shape->records->take_warnings())
+    if (warned_.insert(warning).second) log_.warn(options_.uri, warning);
+  const size_t first = out.size();
+  if (Writer(*this, change, now, out).write()) return true;
+  out.resize(first);
+  if (error_) {
+    error_->kind = ErrorKind::config;
+    error_->what.insert(0, "all changes wait at a record of " + change.shape->name + ": ");
+  }
+  return false;
+}
+
+async<Result<void>> Messages::prepare() {
+  if (std::optional<Error> error = std::exchange(error_, {})) co_return std::move(*error);
+  const std::optional<SchemaKey> wanted = std::exchange(wanted_, {});
+  if (!wanted) co_return Result<void>();
+  const Converter& converter = *std::get<0>(*wanted);
+  const Result<uint32_t> id =
+      co_await converter.registry->id_of(std::get<1>(*wanted), std::get<2>(*wanted), converter.id);
+  if (!id) co_return id.error();
+  if (ids_.size() >= kSchemaIdsMax) ids_.clear();
+  ids_[*wanted] = *id;
+  co_return Result<void>();
+}
+
+bool Messages::write(RecordPlan& plan, const Content& content, Object& headers, Value& body) {
+  const RecordSettings& settings = *options_.records;
+  for (auto& [name, form] : plan.headers) {
+    std::optional<Value> value = write(form, settings.value, content, headers);
+    if (!value) return false;
+    headers.set(name, std::move(*value));
+  }
+  std::optional<Value> key = write(plan.key, settings.key, content, headers);
+  std::optional<Value> value = key ? write(plan.value, settings.value, content, headers) : key;
+  if (!key || !value) return false;
+  if (!key->is_null() || options_.router) headers.set("outbox.key", std::move(*key));
+  body = std::move(*value);
+  return true;
+}
+
+std::optional<Value> Messages::write(Form& form, const Converter& converter, const Content& content,
+                                     Object& headers) {
+  Result<Value> data = form.write(content);
+  if (!data) {
+    error_ = data.error();
+    return std::nullopt;
+  }
+  if (form.schema.empty() || data->is_null()) return std::move(*data);
+  if (!form.id) {
+    SchemaKey key{&converter, form.subject, form.schema};
+    const auto known = ids_.find(key);
+    if (known == ids_.end()) {
+      wanted_ = std::move(key);
+      return std::nullopt;
+    }
+    form.id = known->second;
+  }
+  return with_schema_id(converter, *form.id, data->raw(), headers);
 }
 
 void prepare_to_hold(List& columns) {

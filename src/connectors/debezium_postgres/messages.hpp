@@ -1,9 +1,12 @@
 // Turns a change into the rows that the log relay delivers, and those into exchanges. A row has the
-// body and the headers of its message. Pure; event loop thread.
+// body and the headers of its message. Event loop thread.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "connectors/debezium_postgres/catalog.hpp"
@@ -32,8 +35,36 @@ struct Change {
   std::shared_ptr<const Progress> progress{};
 };
 
-// Adds none for a skipped change, and up to three for a changed key. Moves from `change`.
-void add_messages(const Options& options, Change& change, WallTime now, std::vector<LogRow>& out);
+struct Content;
+struct Converter;
+struct RecordPlan;
+class Form;
+
+class Messages {
+ public:
+  Messages(const Options& options, Log& log) : options_(options), log_(log) {}
+
+  // Adds none for a skipped change, and up to three for a changed key. Moves from `change`.
+  // False: it has done nothing, and prepare() must succeed before the change is offered again.
+  bool add(Change& change, WallTime now, std::vector<LogRow>& out);
+  // Asks the registry for the schema that add() lacked, or returns why no record can be written.
+  async<Result<void>> prepare();
+
+ private:
+  class Writer;
+  // Sets the body and adds the key and the headers. False as for add().
+  bool write(RecordPlan& plan, const Content& content, Object& headers, Value& body);
+  std::optional<Value> write(Form& form, const Converter& converter, const Content& content,
+                             Object& headers);
+
+  using SchemaKey = std::tuple<const Converter*, std::string, std::string>;  // subject and schema
+  const Options& options_;
+  Log& log_;
+  std::map<SchemaKey, uint32_t> ids_;
+  std::optional<SchemaKey> wanted_;
+  std::optional<Error> error_;
+  std::set<std::string> warned_;
+};
 
 // Rewrites the columns of a row for the table of held rows, where operators read and edit them.
 void prepare_to_hold(List& columns);

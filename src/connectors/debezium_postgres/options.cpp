@@ -4,6 +4,7 @@
 
 #include "base/hex.hpp"
 #include "base/text.hpp"
+#include "connectors/debezium_postgres/record_settings.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "spi/step_support.hpp"
 
@@ -108,7 +109,7 @@ Specs message_options() {
   return {
       enum_option(
           "format", formats(),
-          "The body. row: the new row, with values as `sql:` gives them. envelope: Debezium's JSON without a schema. unwrapped: its part `after`, and a tombstone for a delete. outbox: the event of Debezium's outbox router.",
+          "The body. row: the new row, with values as `sql:` gives them. envelope: Debezium's record, by default as JSON without a schema. unwrapped: its part `after`, and a tombstone for a delete. outbox: the event of Debezium's outbox router.",
           "row"),
       option("topicPrefix", text,
              "Begins the topic name PREFIX.SCHEMA.TABLE; by default the name."),
@@ -121,6 +122,20 @@ Specs message_options() {
       enum_option("binaryHandlingMode", binary_modes(), "How they write bytea.", "bytes"),
       enum_option("intervalHandlingMode", {"numeric", "string"}, "How they write intervals.",
                   "numeric"),
+      flag(
+          "includeUnknownDatatypes",
+          "A type that Debezium does not know is written as the bytes of its text. Otherwise a converter leaves it out."),
+      enum_option(
+          "schemaNameAdjustmentMode", adjustment_modes(),
+          "Replaces the signs that Avro forbids in the name of a schema: by _, or by _uXXXX.",
+          "none"),
+      option(
+          "messageKeyColumns", text,
+          "The key of a message, in place of the primary key: regular expressions as TABLE:COLUMN,COLUMN, with ; between tables.",
+          "", "public.orders:customer"),
+      enum_option(
+          "ordering", {"key", "commit"},
+          "key: changes of different rows can overtake each other. commit: all run in the order of their commits, as in Debezium. The default is key, or commit with messageKeyColumns."),
       option("unavailableValuePlaceholder", text,
              "Stands for an unchanged TOAST value whose row is gone.",
              "__debezium_unavailable_value"),
@@ -188,6 +203,8 @@ Result<void> read_messages(const Config& config, Options& out) {
   for (const char* const name : {"name", "databaseServerName", "topicPrefix"})
     if (config.has(name)) out.topic_prefix = config.text(name);
   out.placeholder = config.text("unavailableValuePlaceholder");
+  out.commit_order = config.has("ordering") ? config.text("ordering") == "commit"
+                                            : config.has("messageKeyColumns");
   out.tombstones = config.flag("tombstonesOnDelete");
   for (const std::string& operation : config.list("skippedOperations")) {
     if (!is_among(operation, {"c", "u", "d", "t", "none"}))
@@ -227,6 +244,12 @@ bool Options::captures(const std::string& schema, const std::string& name) const
   return !name.starts_with("drom_") && schemas.passes(schema) && tables.passes(schema + "." + name);
 }
 
+bool Options::protects(const std::string& column) const {
+  return !columns.passes(column) ||
+         std::ranges::any_of(records->masks,
+                             [&](const ColumnMask& mask) { return mask.columns.passes(column); });
+}
+
 bool has_no_effect(std::string_view option) {
   return std::ranges::count(fields_of(kWithoutEffect, ' '), option) > 0;
 }
@@ -237,17 +260,17 @@ ConfigSpec endpoint_spec() {
   spec.title = "Changes of PostgreSQL tables";
   spec.doc =
       "Reads the rows of PostgreSQL tables and then their changes, in commit order for each primary "
-      "key. It has the options and headers of Camel's component, and needs no Debezium.";
+      "key. It has the options and headers of Camel's component, and needs no Debezium. "
+      "Converters, transforms and masks are set as additionalProperties.NAME, by Debezium's names.";
   spec.syntax = "debezium-postgres:name";
   spec.consumes = true;
+  spec.free_prefixes = {std::string(kRecordPrefix)};
   for (Specs part :
        {connection_options(), stream_options(), message_options(), outbox::debezium_options()})
     std::ranges::move(part, std::back_inserter(spec.options));
   for (std::string name : fields_of<std::string>(kWithoutEffect, ' '))
     spec.options.push_back(option(std::move(name), text, "Has no effect."));
   spec.foreign = {
-      {"messageKeyColumns",
-       "give the table a primary key, or a unique index as its REPLICA IDENTITY"},
       {"signalDataCollection",
        "request a load with UPDATE drom_capture_NAME_tables SET requested = now()"},
       {"replicaIdentityAutosetValues", "run the ALTER TABLE that the start prints"},
@@ -265,7 +288,7 @@ ConfigSpec endpoint_spec() {
   return spec;
 }
 
-Result<Options> read_options(const Config& config) {
+Result<Options> read_options(const Config& config, BuildContext& context) {
   Options out;
   out.uri = std::string(kScheme) + ":" + config.text("name");
   out.table = table_of(config.text("name"));
@@ -288,6 +311,9 @@ Result<Options> read_options(const Config& config) {
   if (read) read = read_filter(config, "column", out.columns);
   if (read) read = read_messages(config, out);
   if (!read) return read.error();
+  Result<RecordSettings> records = read_record_settings(config, context);
+  if (!records) return records.error();
+  out.records = std::make_shared<RecordSettings>(std::move(*records));
   if (out.truncates_before_load && out.skips('t'))
     return Error(ErrorKind::config, "truncateBeforeLoad needs truncates, which this route skips",
                  "remove it, or t from skippedOperations");

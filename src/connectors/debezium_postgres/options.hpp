@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "drom/config/config.hpp"
+#include "drom/spi/build_context.hpp"
 #include "expr/regex.hpp"
 #include "outbox/table/foreign_table.hpp"
 
@@ -35,12 +36,18 @@ struct Encoding {
   Times times = Times::adaptive;
   Binary binary = Binary::bytes;
   bool intervals_as_text = false;
+  bool decimals_as_numbers = false;  // precise ones with a fixed scale
+  bool flat_arrays = false;          // a schema has one dimension
 };
 
 enum class Format : uint8_t { row, envelope, unwrapped, outbox };
 
+struct RecordSettings;
+
 struct Options {
   bool captures(const std::string& schema, const std::string& name) const;
+  // Whether SCHEMA.TABLE.COLUMN is left out, masked, hashed or truncated.
+  bool protects(const std::string& column) const;
   bool skips(char operation) const { return skipped.find(operation) != std::string::npos; }
   std::string marks() const { return table + "_mark"; }
   std::string loads_table() const { return table + "_tables"; }
@@ -72,11 +79,13 @@ struct Options {
   std::string topic_prefix;
   std::string placeholder;
   bool tombstones = false;
+  std::shared_ptr<const RecordSettings> records;
+  bool commit_order = false;
 };
 
 ConfigSpec endpoint_spec();
 // True for an option of Camel that only tunes Debezium's engine.
 bool has_no_effect(std::string_view option);
-Result<Options> read_options(const Config& config);
+Result<Options> read_options(const Config& config, BuildContext& context);
 
 }  // namespace drom::capture

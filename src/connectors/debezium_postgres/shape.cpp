@@ -5,7 +5,7 @@
 
 #include "base/text.hpp"
 #include "connectors/debezium_postgres/catalog.hpp"
-#include "drom/base/json.hpp"
+#include "connectors/debezium_postgres/records/table.hpp"
 #include "sql/column.hpp"
 
 namespace drom::capture {
@@ -18,8 +18,33 @@ constexpr const char* kTypes = R"(WITH RECURSIVE t(asked, depth, oid, modifier, 
     greatest(t.modifier, p.typtypmod), t.is_array OR p.typtype <> 'd'
   FROM t JOIN pg_type AS p ON p.oid = t.oid
   WHERE p.typtype = 'd' OR p.typoutput = 'array_out'::regproc AND p.typdelim = ',' AND NOT t.is_array)
-SELECT t.asked, t.oid, t.modifier, t.is_array, p.typname = 'hstore'
+SELECT t.asked, t.oid, t.modifier, t.is_array, p.typname = 'hstore', p.typcategory IN ('S', 'E') OR p.oid IS NULL, p.typname::text,
+  (SELECT string_agg(enumlabel, ',' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid)
 FROM t LEFT JOIN pg_type AS p ON p.oid = t.oid ORDER BY t.depth)";
+
+// Without a relation, pg_get_expr() takes no lock. Debezium has no default for a domain.
+constexpr const char* kColumnFacts =
+    R"(SELECT a.attname::text, a.atttypid, a.attnotnull OR t.typnotnull,
+  CASE WHEN a.attgenerated = '' AND t.typtype <> 'd' THEN pg_get_expr(d.adbin, 0) END
+FROM pg_attribute AS a JOIN pg_type AS t ON t.oid = a.atttypid
+LEFT JOIN pg_attrdef AS d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
+WHERE a.attrelid = $1::bigint AND a.attnum > 0)";
+
+ColumnFacts facts_of(const Shape::Column& column, const sql::Rows& types,
+                     const sql::Rows& columns) {
+  ColumnFacts out;
+  for (const List& row : types.rows) {
+    if (sql::integer(row[0]) != column.declared) continue;
+    out.type_name = row[6].to_text();
+    out.labels = row[7];
+  }
+  for (const List& row : columns.rows) {
+    if (row[0].raw() != column.name || sql::integer(row[1]) != column.declared) continue;
+    out.required = row[2] == Value(true);
+    out.default_sql = row[3].to_text();
+  }
+  return out;
+}
 
 std::string topic_of(std::string name) {
   const auto is_foreign = [](char c) {
@@ -39,6 +64,11 @@ async<Result<ShapePtr>> describe(sql::Database& database, const Options& options
   std::vector<sql::Command> commands;
   const auto text_of = [](unsigned oid) { return std::to_string(oid); };
   commands.push_back({kTypes, {"{" + separated(relation.types, ",", text_of) + "}"}});
+  const bool has_schemas = options.records->has_schemas();
+  if (has_schemas) {
+    commands.push_back(text_settings());
+    commands.push_back({kColumnFacts, {int64_t{relation.id}}});
+  }
   commands.push_back(key_command(relation));
   const Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));
   if (!found) co_return found.error();
@@ -46,7 +76,7 @@ async<Result<ShapePtr>> describe(sql::Database& database, const Options& options
   for (const List& row : found->front().rows)
     types[sql::integer(row[0])] = {
         row[4] == Value(true) ? kHstore : static_cast<uint32_t>(sql::integer(row[1])),
-        static_cast<int32_t>(sql::integer(row[2])), row[3] == Value(true)};
+        static_cast<int32_t>(sql::integer(row[2])), row[3] == Value(true), row[5] == Value(true)};
   const List& facts = found->back().rows.at(0);
   auto shape = std::make_shared<Shape>();
   shape->id = relation.id;
@@ -54,18 +84,21 @@ async<Result<ShapePtr>> describe(sql::Database& database, const Options& options
   shape->schema = relation.schema;
   shape->table = relation.name;
   shape->name = relation.schema + "." + relation.name;
-  shape->topic = topic_of(options.topic_prefix + "." + shape->name);
-  shape->source_json = R"("name":)" + to_json(options.topic_prefix) + R"(,"db":)" +
-                       to_json(shape->database) + R"(,"schema":)" + to_json(shape->schema) +
-                       R"(,"table":)" + to_json(shape->table);
+  shape->topic = topic_of(options.topic_prefix + options.records->delimiter + shape->schema +
+                          options.records->delimiter + shape->table);
   for (size_t i = 0; i < relation.columns.size(); ++i) {
     const std::string& name = relation.columns[i];
     Type type = types[relation.types[i]];
     type.modifier = std::max(type.modifier, relation.modifiers[i]);
-    shape->columns.push_back({name, to_json(name) + ":", relation.types[i], type,
-                              options.columns.passes(shape->name + "." + name)});
+    shape->columns.push_back(
+        {name, relation.types[i], type, options.columns.passes(shape->name + "." + name)});
   }
   choose_key(relation, facts, *shape);
+  const sql::Rows none;
+  std::vector<ColumnFacts> columns;
+  for (const Shape::Column& column : shape->columns)
+    columns.push_back(facts_of(column, found->front(), has_schemas ? (*found)[2] : none));
+  shape->records = std::make_shared<TableRecords>(options, *shape, relation, columns);
   co_return ShapePtr(std::move(shape));
 }
 

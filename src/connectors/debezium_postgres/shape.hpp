@@ -11,11 +11,12 @@
 
 namespace drom::capture {
 
+class TableRecords;
+
 // The columns of a table at one time, in the order of its rows in the stream or in a load.
 struct Shape {
   struct Column {
     std::string name;
-    std::string json_name;  // with quotes and colon
     uint32_t declared = 0;  // the oid of its type
     Type type;
     bool shown = true;
@@ -24,7 +25,7 @@ struct Shape {
   std::string database, schema, table;
   std::string name;  // SCHEMA.TABLE
   std::string topic;
-  std::string source_json;  // the members name, db, schema and table
+  std::shared_ptr<TableRecords> records;
   std::vector<Column> columns;
   std::vector<size_t> key;
 };

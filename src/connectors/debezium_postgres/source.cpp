@@ -359,16 +359,16 @@ class CaptureSource final : public outbox::LogSource {
     out.rows.reserve(std::min(max, queue_.size()));
     while (!queue_.empty() && out.rows.size() < max && unsettled_bytes_ < kUnsettledBytesMax &&
            queue_.front().operation != 't' && queue_.front().unread.empty())
-      deliver_first(now, out);
+      if (!deliver_first(now, out)) co_return co_await messages_.prepare();
     co_return Result<void>();
   }
 
-  void deliver_first(WallTime now, logs::Rows& out) {
+  bool deliver_first(WallTime now, logs::Rows& out) {
     Change& change = queue_.front();
     const size_t first = out.rows.size();
     const size_t bytes = bytes_in(change.before) + bytes_in(change.after) +
                          100 * (change.before.size() + change.after.size());
-    add_messages(options_, change, now, out.rows);
+    if (!messages_.add(change, now, out.rows)) return false;
     const LogPosition position =
         pass({0, change.place, change.time, bytes, std::move(change.progress)});
     change_serial_ = serial_;
@@ -376,6 +376,7 @@ class CaptureSource final : public outbox::LogSource {
     if (out.rows.size() > first) out.rows.back().position = position;
     out.end = out.rows.size() > first ? std::nullopt : std::optional(position);
     queue_.pop_front();
+    return true;
   }
 
   // A truncate is a change of every key, so it runs alone: before and after it, all changes must be
@@ -397,8 +398,8 @@ class CaptureSource final : public outbox::LogSource {
                           ", because a change of that table has failed",
                       "retry or discard it with `drom dlq`");
     if (std::exchange(truncated_, {}).empty()) {
+      if (!deliver_first(shard_.clock.wall(), out)) co_return co_await messages_.prepare();
       truncated_ = table;
-      deliver_first(shard_.clock.wall(), out);
     }
     co_return Result<void>();
   }
@@ -442,6 +443,7 @@ class CaptureSource final : public outbox::LogSource {
   std::optional<Changes> changes_;
   std::deque<Change> queue_;
   ToastReader toast_{database_, shard_.log, options_};
+  Messages messages_{options_, shard_.log};
   std::deque<Passed> passed_;  // with the relay, and not in a checkpoint yet
 
   uint64_t serial_ = 0;

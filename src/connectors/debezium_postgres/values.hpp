@@ -25,6 +25,7 @@ enum TypeOid : uint32_t {
   kFloat4 = 700,
   kFloat8 = 701,
   kMoney = 790,
+  kBpchar = 1042,
   kVarchar = 1043,
   kDate = 1082,
   kTime = 1083,
@@ -43,6 +44,7 @@ struct Type {
   uint32_t oid = kText;
   int32_t modifier = -1;
   bool array = false;
+  bool textual = false;  // a type of characters, or an enum
 };
 
 // The first `count` fields of ROW(...)::text, each a text or null.
@@ -54,6 +56,12 @@ std::string take_quoted(std::string_view& rest);
 
 // `text` is a text or null. As `sql:` gives it, but an array is a list, and JSON stays text.
 Value plain_value(Value text, const Type& type);
+// Of a numeric. It is a signed number of 11 bits.
+inline int scale_of(int32_t modifier) { return (((modifier - 4) & 0x7FF) ^ 0x400) - 0x400; }
+// Whether Debezium has a time or timestamp in milliseconds, and not microseconds.
+bool counts_ms(const Type& type, const Encoding& encoding);
+// Whether Debezium's value is PostgreSQL's text.
+bool is_written_as_text(uint32_t oid);
 // As Kafka Connect's JsonConverter writes the value of Debezium.
 void append_connect_json(std::string& out, const Value& text, const Type& type,
                          const Encoding& encoding);
