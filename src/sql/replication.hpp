@@ -31,6 +31,7 @@ struct WalRelation {
   std::vector<int32_t> modifiers;
   std::vector<size_t> identity;  // the columns that an old row has
   bool identity_is_full = false;
+  bool identity_is_primary_key = false;
 };
 
 struct WalEvent {

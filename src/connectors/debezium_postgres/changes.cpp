@@ -21,6 +21,12 @@ void Changes::add(std::vector<sql::WalEvent> events) {
 async<Result<void>> Changes::take(std::deque<Change>& out) {
   while (has_events()) {
     if (const auto* const relation = unknown_relation(events_[next_])) {
+      if (loader_.known().is_behind(**relation, xid_)) {
+        // A commit is in the stream before other sessions see it.
+        if (std::exchange(awaited_, xid_) == xid_) co_await shard_.clock.sleep(milliseconds(100));
+        news_ = true;
+        co_return Result<void>();
+      }
       const Result<void> learned = co_await learn(*relation);
       if (!learned) co_return learned;
     } else {
@@ -31,12 +37,21 @@ async<Result<void>> Changes::take(std::deque<Change>& out) {
   co_return Result<void>();
 }
 
-const std::shared_ptr<const sql::WalRelation>* Changes::unknown_relation(
-    const sql::WalEvent& event) const {
-  const auto is_unknown = [this](const std::shared_ptr<const sql::WalRelation>& relation) {
-    const auto at = tables_.find(relation->id);
-    return at == tables_.end() || at->second.relation != relation;
-  };
+// The server does not tell when a partitioned table is renamed, so each transaction asks for the name.
+bool Changes::is_known(const std::shared_ptr<const sql::WalRelation>& relation) {
+  const auto at = tables_.find(relation->id);
+  if (at == tables_.end() || at->second.relation != relation) return false;
+  Known& known = at->second;
+  if (known.xid == xid_) return true;
+  const Listed* const table = loader_.known().table_of(*relation, xid_);
+  if (known.name != (table ? table->name : "") || known.withheld != loader_.known().withholds(*relation))
+    return false;
+  known.xid = xid_;
+  return true;
+}
+
+const std::shared_ptr<const sql::WalRelation>* Changes::unknown_relation(const sql::WalEvent& event) {
+  const auto is_unknown = [this](const auto& relation) { return !is_known(relation); };
   if (event.relation) return is_unknown(event.relation) ? &event.relation : nullptr;
   const auto at = std::ranges::find_if(event.truncated, is_unknown);
   return at == event.truncated.end() ? nullptr : &*at;
@@ -44,21 +59,32 @@ const std::shared_ptr<const sql::WalRelation>* Changes::unknown_relation(
 
 // The server describes a table again after each change of it, and after a VACUUM.
 async<Result<void>> Changes::learn(std::shared_ptr<const sql::WalRelation> relation) {
+  sql::WalRelation named = *relation;
+  std::string name;
+  if (const Listed* const table = loader_.known().table_of(named, xid_)) {
+    named.schema = table->schema;
+    named.name = table->table;
+    name = table->name;
+  }
+  const bool withheld = loader_.known().withholds(*relation);
   Result<ShapePtr> shape = ShapePtr();
-  if (options_.captures(relation->schema, relation->name))
-    shape = co_await describe(database_, options_, *relation);
+  if (!withheld && options_.captures(named.schema, named.name)) {
+    const Result<Definition> now = co_await read_definition(database_, options_, named.id);
+    if (!now) co_return now.error();
+    shape = co_await describe_with_key(database_, options_, std::move(named), *now, xid_);
+  }
   if (!shape) co_return shape.error();
   Known& known = tables_[relation->id];
   const bool altered =
       known.shape && *shape &&
       (known.relation->columns != relation->columns || known.relation->types != relation->types);
   if (altered)
-    log_.info(
+    shard_.log.info(
         options_.uri,
         "table " + known.shape->name +
             " has other columns from here on; to send its unchanged rows with them, load it again");
-  news_ = news_ || altered || (*shape && !known.shape);
-  known = {std::move(relation), std::move(*shape)};
+  news_ = news_ || altered;
+  known = {std::move(relation), std::move(*shape), std::move(name), withheld, xid_};
   co_return Result<void>();
 }
 
@@ -102,8 +128,7 @@ void Changes::add_change(char operation, const sql::WalRelation& relation, sql::
   ++here_.nth;
   const ShapePtr& shape = tables_[relation.id].shape;
   if (!move_to(here_) || !shape || options_.skips(operation)) return;
-  Change& change =
-      out.emplace_back(Change{shape, operation, std::move(event.old), std::move(event.values)});
+  Change change{shape, operation, std::move(event.old), std::move(event.values)};
   for (const size_t i : event.unchanged) {
     if (!change.before.empty()) change.after[i] = change.before[i];
     if (change.after[i].is_null() && shape->columns[i].shown) change.unread.push_back(i);
@@ -115,7 +140,7 @@ void Changes::add_change(char operation, const sql::WalRelation& relation, sql::
   change.xid = xid_;
   change.time = time_;
   change.place = place_;
-  loader_.saw(change);
+  loader_.add(std::move(change), out);
 }
 
 }  // namespace drom::capture

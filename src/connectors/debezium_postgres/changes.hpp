@@ -11,30 +11,34 @@ namespace drom::capture {
 
 class Changes {
  public:
-  Changes(sql::Database& database, Log& log, const Options& options, Loader& loader,
+  Changes(sql::Database& database, const Shard& shard, const Options& options, Loader& loader,
           outbox::StreamPlace known)
-      : database_(database), log_(log), options_(options), loader_(loader), place_(known) {}
+      : database_(database), shard_(shard), options_(options), loader_(loader), place_(known) {}
 
   // A new stream begins, and repeats what was not confirmed.
   void restart();
   void add(std::vector<sql::WalEvent> events);
   bool has_events() const { return next_ < events_.size(); }
-  // Moves the events to `out`. After an error the rest waits for the next call.
+  // Moves the events to `out`. After an error, or until a survey, the rest waits for the next call.
   async<Result<void>> take(std::deque<Change>& out);
 
   // All events up to here are taken.
   outbox::StreamPlace place() const { return place_; }
   WallTime time() const { return time_; }  // of that place, by the server's clock
-  // Whether a table has come with other columns since the last call.
+  // Whether a table has come since the last call that needs a new survey.
   bool take_news() { return std::exchange(news_, false); }
 
  private:
   struct Known {
     std::shared_ptr<const sql::WalRelation> relation;
     ShapePtr shape;  // null: the table is not captured
+    std::string name;  // under which its changes are sent, if that is not the name in `relation`
+    bool withheld = false;
+    uint32_t xid = 0;  // for which all this holds
   };
 
-  const std::shared_ptr<const sql::WalRelation>* unknown_relation(const sql::WalEvent& event) const;
+  const std::shared_ptr<const sql::WalRelation>* unknown_relation(const sql::WalEvent& event);
+  bool is_known(const std::shared_ptr<const sql::WalRelation>& relation);
   async<Result<void>> learn(std::shared_ptr<const sql::WalRelation> relation);
   void take_event(sql::WalEvent& event, std::deque<Change>& out);
   void add_change(char operation, const sql::WalRelation& relation, sql::WalEvent& event,
@@ -42,7 +46,7 @@ class Changes {
   bool move_to(outbox::StreamPlace place);
 
   sql::Database& database_;
-  Log& log_;
+  Shard shard_;
   const Options& options_;
   Loader& loader_;
   std::vector<sql::WalEvent> events_;
@@ -55,6 +59,7 @@ class Changes {
   sql::Lsn record_ = 0;
   uint32_t in_record_ = 0;  // COPY and TRUNCATE write several changes in one record of the log
   bool news_ = false;
+  uint32_t awaited_ = 0;  // the transaction for which a survey was last requested
 };
 
 }  // namespace drom::capture

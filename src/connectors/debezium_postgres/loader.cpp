@@ -20,18 +20,18 @@ constexpr const char* kRequest = "(extract(epoch FROM requested) * 1000000)::big
 constexpr const char* kIsDue =
     "requested IS NOT NULL AND (begun IS DISTINCT FROM requested OR position IS NOT NULL)";
 
-// The transactions that write to the table $1; with $2, only those among them.
+// The transactions that write to the tables $1; with $2, only those among them.
 constexpr const char* kWriters =
     R"(SELECT array_agg(DISTINCT virtualtransaction)::text FROM pg_locks
 WHERE mode = 'RowExclusiveLock' AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
-  AND relation IN (SELECT $1::bigint::oid UNION SELECT relid FROM pg_partition_tree($1::bigint::oid))
+  AND relation = ANY($1::text::oid[])
   AND ($2::text IS NULL OR virtualtransaction = ANY($2::text::text[])))";
 
 // The pages of the table or its largest partition, and a text that changes when rows are moved.
 constexpr const char* kSize =
     R"(SELECT max(pg_relation_size(t)) / current_setting('block_size')::bigint,
   md5(string_agg(pg_relation_filenode(t)::text, ',' ORDER BY t))
-FROM (SELECT $1::bigint::oid UNION SELECT relid FROM pg_partition_tree($1::bigint::oid)) AS x(t))";
+FROM unnest($1::text::oid[]) AS t)";
 
 std::string tid_of(int64_t item) {
   return "(" + std::to_string(item / kItemsInPage) + "," + std::to_string(item % kItemsInPage) +
@@ -39,7 +39,7 @@ std::string tid_of(int64_t item) {
 }
 
 // A table without a key is read by the items of its pages: `position` has the first one, and the text of kSize.
-sql::Command chunk_command(const Table& table, const Shape& shape, const List& position,
+sql::Command chunk_command(const Definition& table, const std::string& filter, const Shape& shape, const List& position,
                            size_t rows) {
   std::vector<std::string> columns, conditions, key;
   for (size_t i = 0; i < shape.columns.size(); ++i) {
@@ -47,7 +47,7 @@ sql::Command chunk_command(const Table& table, const Shape& shape, const List& p
     columns.push_back(needed ? quoted_name(shape.columns[i].name) : "NULL");
   }
   for (const size_t i : shape.key) key.push_back(columns[i]);
-  if (!table.filter.empty()) conditions.push_back("(" + table.filter + ")");
+  if (!filter.empty()) conditions.push_back("(" + filter + ")");
   List params = position;
   if (key.empty()) {
     const int64_t item = position.empty() ? 0 : sql::integer(position[0]);
@@ -55,10 +55,12 @@ sql::Command chunk_command(const Table& table, const Shape& shape, const List& p
     conditions.emplace_back("ctid >= $1::text::tid AND ctid < $2::text::tid");
     params = {tid_of(item), tid_of(item + static_cast<int64_t>(rows))};
   } else if (!position.empty()) {
-    conditions.push_back(compare_key(table, shape, ">"));
+    std::vector<const Definition::Column*> compared;
+    for (const size_t i : table.key) compared.push_back(&table.columns[i]);
+    conditions.push_back(compare_columns(compared, ">"));
   }
   std::string text =
-      "SELECT ROW(" + separated(columns) + ")::text AS drom_row FROM " + table.from();
+      "SELECT ROW(" + separated(columns) + ")::text AS drom_row FROM " + table.from;
   if (!conditions.empty()) text += " WHERE " + separated(conditions, " AND ");
   if (!key.empty()) text += " ORDER BY " + separated(key) + " LIMIT " + std::to_string(rows);
   // The rows behind unexpectedly large ones are null.
@@ -87,7 +89,7 @@ std::string position_text(const Shape& shape, List position) {
 
 // Without a key, a row is known by the values that are shown.
 std::string row_key(const Shape& shape, const List& row) {
-  if (!shape.key.empty()) return order_key(shape, row);
+  if (!shape.key.empty()) return exact_key(shape, row);
   std::string out;
   for (size_t i = 0; i < row.size(); ++i)
     if (shape.columns[i].shown) append_json(out, row[i]);
@@ -123,39 +125,21 @@ size_t next_row_count(size_t count, size_t largest_bytes, size_t count_max) {
 }
 
 async<Result<void>> Loader::review(const Survey& survey, sql::Command guard, bool inherited) {
-  std::erase_if(unseen_, [seen = outbox::SnapshotFilter(survey.snapshot)](uint32_t xid) {
+  std::erase_if(unseen_, [seen = outbox::SnapshotFilter(survey.look.snapshot)](uint32_t xid) {
     return seen.contains(xid);
   });
-  Object stamps;
-  for (const Table& table : survey.tables) stamps.append(table.name, table.stamp);
-  const std::string stamps_json = to_json(std::move(stamps));
-  const std::string loads = options_.loads_table();
-  std::vector<sql::Command> commands;
-  commands.push_back(std::move(guard));
-  commands.push_back({"DELETE FROM " + loads +
-                          " WHERE stamp IS DISTINCT FROM $1::text::jsonb ->> name RETURNING name",
-                      {stamps_json}});
-  commands.push_back(
-      {"INSERT INTO " + loads +
-           " (name, stamp, requested) SELECT key, value, CASE WHEN $2::boolean THEN now() END FROM "
-           "jsonb_each_text($1::text::jsonb) ON CONFLICT DO NOTHING",
-       {stamps_json, options_.loads && !inherited}});
-  commands.push_back({std::string("SELECT name, ") + kRequest +
-                          ", CASE WHEN begun = requested THEN position END FROM " + loads +
-                          " WHERE " + kIsDue,
-                      {}});
-  const Result<std::vector<sql::Rows>> done = co_await database_.execute_all(std::move(commands));
-  if (!done) co_return done.error();
-  for (const List& row : (*done)[1].rows)
-    shard_.log.warn(
-        options_.uri,
-        "table " + row[0].to_text() +
-            " has left the publication or the route, so its changes are missing until it is loaded again");
+  const Result<void> entered = co_await known_.review(survey, std::move(guard), inherited);
+  if (!entered) co_return entered;
+  const std::string query = std::string("SELECT name, ") + kRequest +
+                            ", CASE WHEN begun = requested THEN position END FROM " +
+                            options_.loads_table() + " WHERE " + kIsDue;
+  const Result<sql::Rows> due = co_await database_.execute(query, List());
+  if (!due) co_return due.error();
   std::map<std::string, Load> loads_now;
-  for (const List& row : done->back().rows) {
+  for (const List& row : due->rows) {
     const std::string name = row[0].to_text();
     const int64_t request = sql::integer(row[1]);
-    if (ended_[name] == request) continue;
+    if (ended_[name] == request || !survey.find(name)) continue;
     Load& load = loads_now[name];
     if (const auto known = loads_.find(name);
         known != loads_.end() && known->second.request == request) {
@@ -175,46 +159,70 @@ async<Result<void>> Loader::review(const Survey& survey, sql::Command guard, boo
   co_return Result<void>();
 }
 
-async<Result<void>> Loader::advance(const Survey& survey, std::deque<Change>& out) {
-  if (chunk_ || loads_.empty()) co_return Result<void>();
-  for (const Table& table : survey.tables) {
-    const auto at = loads_.find(table.name);
-    if (at == loads_.end() || shard_.clock.steady() < at->second.rest_until) continue;
-    Load& load = at->second;
-    Result<void> done;
-    if (!load.writers_ended) done = co_await await_writers(table, load);
-    if (done && load.writers_ended && (!load.shape || load.definition != table.definition)) {
-      Result<ShapePtr> shape = co_await describe(database_, options_, table.relation);
-      if (shape) {
-        load.shape = std::move(*shape);
-        load.definition = table.definition;
-      } else {
-        done = shape.error();
-      }
-    }
-    if (done && load.writers_ended) {
-      if (!std::exchange(load.begun, true) && options_.truncates_before_load) {
-        Change& truncate = out.emplace_back(Change{.shape = load.shape, .operation = 't'});
-        truncate.id = id_of(table.name, load, "");
-        truncate.time = shard_.clock.wall();
-        truncate.progress = std::make_shared<Progress>(Progress{table.name, load.request, "[]"});
-        co_return done;
-      }
-      done = co_await read_chunk(table, load);
-    }
+async<Result<void>> Loader::advance(const Survey& survey) {
+  if (chunk_) co_return Result<void>();
+  for (auto& entry : loads_) {
+    Load& load = entry.second;
+    const Listed* const table = survey.find(entry.first);
+    if (!table || shard_.clock.steady() < load.rest_until) continue;
+    Result<void> done = co_await advance_one(*survey.look.listing, *table, load);
     if (chunk_) co_return done;
     load.rest_until = shard_.clock.steady() + (done ? kAfterWait : kAfterError);
     if (done) continue;
-    done.error().what = "table " + table.name + " cannot be loaded: " + done.error().what;
+    load.definition.reset();
+    done.error().what = "table " + table->name + " cannot be loaded: " + done.error().what;
     co_return done;
   }
   co_return Result<void>();
 }
 
+async<Result<void>> Loader::advance_one(const Listing& listing, const Listed& table, Load& load) {
+  std::vector<uint32_t> ids;
+  for (const Listed* leaf : listing.leaves(table)) ids.push_back(leaf->id);
+  const std::string leaves = oid_array(ids);
+  Result<void> done;
+  if (!load.writers_ended) done = co_await await_writers(leaves, load);
+  if (!done || !load.writers_ended) co_return done;
+  if (!load.definition) done = co_await define(table, load);
+  if (!done) co_return done;
+  if (load.begun || !options_.truncates_before_load) co_return co_await read_chunk(leaves, load);
+  // The truncate waits for its watermark too: the stream can still have changes of an earlier table.
+  done = co_await begin_chunk(load, std::string());
+  if (!done) co_return done;
+  chunk_->truncates = true;
+  chunk_->progress.position = "[]";
+  co_return done;
+}
+
+async<Result<void>> Loader::define(const Listed& table, Load& load) {
+  Result<Definition> now = co_await read_definition(database_, options_, table.id);
+  if (!now) co_return now.error();
+  if (now->relation.schema != table.schema || now->relation.name != table.table)
+    co_return Error(ErrorKind::transient, "it has just been renamed or dropped");
+  if (now->hides_rows)
+    co_return Error(ErrorKind::denied, "row-level security can hide its rows",
+                    "give the reader's role BYPASSRLS, or a policy USING (true)");
+  if (table.filtered) {
+    std::vector<sql::Command> ask;
+    ask.push_back({"SELECT pg_get_expr(prqual, prrelid) FROM pg_publication_rel WHERE oid = $1::text::oid", {table.entry}});
+    std::vector<const Definition*> tables(1, &*now);
+    const Result<TableRows> read = co_await read_tables(database_, options_, std::move(tables), std::move(ask));
+    if (!read) co_return read.error();
+    if (read->results[0].rows.empty()) co_return Error(ErrorKind::transient, "its publication has just been altered");
+    load.filter = read->results[0].rows[0][0].to_text();
+  }
+  Result<ShapePtr> shape = co_await describe_with_key(database_, options_, now->relation, *now, 0);
+  if (!shape) co_return shape.error();
+  if (load.shape && !orders_alike(*load.shape, **shape)) load.position.clear();
+  load.shape = std::move(*shape);
+  load.definition = std::move(*now);
+  co_return Result<void>();
+}
+
 // The stream lacks what a transaction has written before the table was published, and a chunk
 // lacks it until the commit.
-async<Result<void>> Loader::await_writers(const Table& table, Load& load) {
-  sql::Command ask{kWriters, {int64_t{table.relation.id}, load.writers}};
+async<Result<void>> Loader::await_writers(const std::string& leaves, Load& load) {
+  sql::Command ask{kWriters, {leaves, load.writers}};
   const Result<sql::Rows> open = co_await database_.run(std::move(ask));
   if (!open) co_return open.error();
   load.writers = open->rows.at(0).at(0);
@@ -222,7 +230,7 @@ async<Result<void>> Loader::await_writers(const Table& table, Load& load) {
   co_return Result<void>();
 }
 
-async<Result<void>> Loader::read_chunk(const Table& table, Load& load) {
+async<Result<void>> Loader::read_chunk(const std::string& leaves, Load& load) {
   const Shape& shape = *load.shape;
   if (!load.position.empty() && load.position[0].raw() != separated(key_names(shape)))
     load.position.clear();
@@ -230,45 +238,47 @@ async<Result<void>> Loader::read_chunk(const Table& table, Load& load) {
   const List position(load.position.begin() + (load.position.empty() ? 0 : 1), load.position.end());
 
   std::vector<sql::Command> commands;
-  commands.push_back({"SET TRANSACTION ISOLATION LEVEL READ COMMITTED", {}});
-  commands.push_back(text_settings());
-  commands.push_back(chunk_command(table, shape, position, load.rows));
-  commands.push_back(definition_command(table.relation.id));  // under the lock of that read
-  // The commit of a write flushes the log, so the stream passes the watermark at once.
-  commands.push_back(
-      {"UPDATE " + options_.loads_table() + " SET stamp = stamp WHERE name = $1::text",
-       {table.name}});
-  commands.push_back(
-      {"SELECT pg_current_wal_insert_lsn()::text, set_config('synchronous_commit', 'local', true)",
-       {}});
-  if (shape.key.empty()) commands.push_back({kSize, {int64_t{table.relation.id}}});
-  Result<std::unique_ptr<sql::Transaction>> begun = co_await database_.begin();
-  if (!begun) co_return begun.error();
-  const Result<std::vector<sql::Rows>> read = co_await (*begun)->execute_all(std::move(commands));
+  commands.push_back(chunk_command(*load.definition, load.filter, shape, position, load.rows));
+  if (shape.key.empty()) commands.push_back({kSize, {leaves}});
+  std::vector<const Definition*> tables(1, &*load.definition);
+  const Result<TableRows> read = co_await read_tables(database_, options_, std::move(tables), std::move(commands));
+  // The position is no value of the key's new type.
+  if (!read && read.error().type.starts_with("22")) load.position.clear();
   if (!read) co_return read.error();
-  const Result<void> committed = co_await (*begun)->commit();
-  if (!committed) co_return committed;
-  if ((*read)[3].rows.at(0).at(0).raw() != table.definition)
-    co_return Error(ErrorKind::transient, "it has just been altered");
-  const outbox::SnapshotFilter snapshot((*read)[1].rows.at(0).back().to_text());
+  const sql::Rows& rows = read->results.front();
+  const outbox::SnapshotFilter snapshot(read->snapshot);
   std::erase_if(unseen_, [&](uint32_t xid) { return snapshot.contains(xid); });
   if (!unseen_.empty()) co_return Result<void>();  // its rows can be older than delivered changes
-  const List& size = read->back().rows.at(0);
+  const List size = shape.key.empty() ? read->results.back().rows.at(0) : List();
   if (shape.key.empty() && !position.empty() && position.back() != size[1]) {
     load.position.clear();  // VACUUM FULL has moved the rows
     co_return Result<void>();
   }
-  if (shape.key.empty() && is_cut((*read)[2])) {
+  if (shape.key.empty() && is_cut(rows)) {
     load.rows = 1;
     co_return Result<void>();
   }
-  const sql::Lsn watermark = sql::parse_lsn((*read)[5].rows.at(0).at(0).raw()).value_or(0);
-  chunk_.emplace(Chunk{load.shape, snapshot, watermark, {}, {}, {table.name, load.request, {}}});
-  take_rows(table, load, (*read)[2], size);
+  const Result<void> begun = co_await begin_chunk(load, read->snapshot);
+  if (begun) take_rows(load, rows, size);
+  co_return begun;
+}
+
+// The commit of a write flushes the log, so the stream passes the watermark at once. That write can
+// wait for a row, so it is not in the transaction that has locked the table.
+async<Result<void>> Loader::begin_chunk(const Load& load, std::string snapshot) {
+  const std::string& name = load.shape->name;
+  std::vector<sql::Command> commands;
+  commands.push_back({"SELECT pg_current_wal_insert_lsn()::text, set_config('synchronous_commit', 'local', true), "
+                      "set_config('lock_timeout', '1s', true)", {}});
+  commands.push_back({"UPDATE " + options_.loads_table() + " SET stamp = stamp WHERE name = $1::text", {name}});
+  const Result<std::vector<sql::Rows>> done = co_await database_.execute_all(std::move(commands));
+  if (!done) co_return done.error();
+  const sql::Lsn watermark = sql::parse_lsn(done->front().rows.at(0).at(0).raw()).value_or(0);
+  chunk_.emplace(Chunk{load.shape, outbox::SnapshotFilter(snapshot), watermark, {}, {}, {name, load.request, {}}});
   co_return Result<void>();
 }
 
-void Loader::take_rows(const Table& table, Load& load, const sql::Rows& rows, const List& size) {
+void Loader::take_rows( Load& load, const sql::Rows& rows, const List& size) {
   const Shape& shape = *load.shape;
   size_t largest = 0;
   chunk_->rows.reserve(rows.rows.size());
@@ -277,7 +287,7 @@ void Loader::take_rows(const Table& table, Load& load, const sql::Rows& rows, co
     largest = std::max(largest, row[0].raw().size());
     Change& change = chunk_->rows.emplace_back(Change{.shape = load.shape, .operation = 'r'});
     change.after = record_fields(row[0].raw(), shape.columns.size());
-    change.id = id_of(table.name, load, row[0].raw());
+    change.id = id_of(shape.name, load, row[0].raw());
   }
   List position;
   if (shape.key.empty()) {
@@ -296,14 +306,31 @@ std::string Loader::id_of(const std::string& table, const Load& load, std::strin
   return call_digest(table + std::to_string(load.request), row);
 }
 
+void Loader::add(Change change, std::deque<Change>& out) {
+  saw(change);
+  separate_keys(change.shape, out);
+  out.push_back(std::move(change));
+}
+
+// Under a new key, the changes of a row could overtake those under the old one. Nothing overtakes a
+// truncate, so a silent one stands between them.
+void Loader::separate_keys(const ShapePtr& shape, std::deque<Change>& out) {
+  ShapePtr& last = shapes_[shape->name];
+  if (last == shape) return;
+  if (last && !options_.router && !orders_alike(*last, *shape))
+    out.push_back({.shape = shape, .operation = 't', .silent = true});
+  last = shape;
+}
+
 void Loader::saw(const Change& change) {
   if (unseen_.empty() || unseen_.back() != change.xid) unseen_.push_back(change.xid);
-  if (!chunk_ || chunk_->shape->id != change.shape->id || chunk_->snapshot.contains(change.xid))
+  if (!chunk_ || chunk_->truncates || chunk_->shape->id != change.shape->id || chunk_->snapshot.contains(change.xid))
     return;
   if (change.operation == 't') {
     for (Change& row : chunk_->rows) row.shape.reset();
     return;
   }
+  if (!orders_alike(*chunk_->shape, *change.shape)) return chunk_.reset();  // it is read again
   drop(*change.shape, change.before);
   if (!change.shape->key.empty()) drop(*change.shape, change.after);
 }
@@ -322,20 +349,25 @@ void Loader::reached(sql::Lsn lsn, std::deque<Change>& out) {
   if (!chunk_ || lsn < chunk_->watermark) return;
   const WallTime now = shard_.clock.wall();
   Chunk chunk = *std::exchange(chunk_, std::nullopt);
+  const Progress& progress = chunk.progress;
+  Load& load = loads_.at(progress.table);
+  if (!std::exchange(load.begun, true)) known_.load_begins(progress.table);
+  if (chunk.truncates)
+    chunk.rows.push_back({.shape = chunk.shape, .operation = 't', .id = id_of(progress.table, load, "")});
+  separate_keys(chunk.shape, out);
   for (Change& row : chunk.rows) {
     row.lsn = lsn;
     row.time = now;
     if (row.shape) out.push_back(std::move(row));
   }
-  const Progress& progress = chunk.progress;
   if (progress.position.is_null()) {
     shard_.log.info(options_.uri, "has read all rows of " + progress.table);
     ended_[progress.table] = progress.request;
     loads_.erase(progress.table);
   } else {
-    loads_.at(progress.table).position = *parse_json(progress.position.raw())->as_list();
+    load.position = *parse_json(progress.position.raw())->as_list();
   }
-  out.emplace_back().progress = std::make_shared<Progress>(std::move(chunk.progress));
+  (chunk.truncates ? out.back() : out.emplace_back()).progress = std::make_shared<Progress>(std::move(chunk.progress));
 }
 
 }  // namespace drom::capture

@@ -10,6 +10,7 @@
 #include <map>
 #include <unordered_map>
 
+#include "connectors/debezium_postgres/known_tables.hpp"
 #include "connectors/debezium_postgres/messages.hpp"
 #include "drom/spi/build_context.hpp"
 #include "outbox/relay/cdc_rows.hpp"
@@ -36,13 +37,14 @@ class Loader {
   // `inherited`: another reader has loaded the new tables.
   async<Result<void>> review(const Survey& survey, sql::Command guard, bool inherited);
   size_t pending() const { return loads_.size(); }
+  KnownTables& known() { return known_; }
 
-  // Reads the next chunk if one is due, or adds the truncate that begins a load. Call it only when
+  // Reads the next chunk if one is due, or prepares the truncate that begins a load. Call it only when
   // all earlier changes are delivered to the relay. After an error that table rests for a moment.
-  async<Result<void>> advance(const Survey& survey, std::deque<Change>& out);
+  async<Result<void>> advance(const Survey& survey);
 
-  // Each change of the stream, in order.
-  void saw(const Change& change);
+  // Adds each change of the stream, in order.
+  void add(Change change, std::deque<Change>& out);
   // All commits before `lsn` have come, and no later one. Adds the chunk if it has waited for that.
   void reached(sql::Lsn lsn, std::deque<Change>& out);
 
@@ -56,7 +58,8 @@ class Loader {
     SteadyTime rest_until{};
     size_t rows = 16;
     ShapePtr shape;
-    std::string definition;  // of which `shape` is
+    std::optional<Definition> definition;  // of which `shape` is; until a read fails
+    std::string filter;  // the publication's condition for rows; can be empty
   };
   struct Chunk {
     ShapePtr shape;
@@ -65,11 +68,17 @@ class Loader {
     std::vector<Change> rows;                             // one without a shape is dropped
     std::unordered_multimap<std::string, size_t> by_key;  // filled at the first need
     Progress progress;
+    bool truncates = false;  // it has no rows, and begins the load
   };
 
-  async<Result<void>> await_writers(const Table& table, Load& load);
-  async<Result<void>> read_chunk(const Table& table, Load& load);
-  void take_rows(const Table& table, Load& load, const sql::Rows& rows, const List& size);
+  async<Result<void>> advance_one(const Listing& listing, const Listed& table, Load& load);
+  async<Result<void>> await_writers(const std::string& leaves, Load& load);
+  async<Result<void>> define(const Listed& table, Load& load);
+  async<Result<void>> read_chunk(const std::string& leaves, Load& load);
+  async<Result<void>> begin_chunk(const Load& load, std::string snapshot);
+  void take_rows(Load& load, const sql::Rows& rows, const List& size);
+  void saw(const Change& change);
+  void separate_keys(const ShapePtr& shape, std::deque<Change>& out);
   void drop(const Shape& shape, const List& row);
   std::string id_of(const std::string& table, const Load& load, std::string_view row) const;
 
@@ -79,6 +88,8 @@ class Loader {
   std::map<std::string, Load> loads_;     // by table; ahead of the stored progress
   std::map<std::string, int64_t> ended_;  // the request that each table has served last
   std::optional<Chunk> chunk_;
+  KnownTables known_{database_, shard_.log, options_};
+  std::unordered_map<std::string, ShapePtr> shapes_;  // of the last change of each table
   // A commit is in the stream before other sessions see it. No snapshot has had these yet.
   std::vector<uint32_t> unseen_;
 };

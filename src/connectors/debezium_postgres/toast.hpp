@@ -4,29 +4,43 @@
 #pragma once
 
 #include <deque>
+#include <map>
 
+#include "connectors/debezium_postgres/known_tables.hpp"
 #include "connectors/debezium_postgres/messages.hpp"
 
 namespace drom::capture {
 
 class ToastReader {
  public:
-  ToastReader(sql::Database& database, Log& log, const Options& options)
-      : database_(database), log_(log), options_(options) {}
+  ToastReader(sql::Database& database, const Options& options)
+      : database_(database), options_(options) {}
 
-  // Fills in Change::unread of the first changes, in one round trip. False if the first one has to
-  // wait, because other sessions do not see its commit yet.
-  async<Result<bool>> read(const Survey& survey, std::deque<Change>& changes);
+  // Fills in Change::unread of the first changes, in one transaction. False if the first one has to
+  // wait, as when other sessions do not see its commit yet.
+  async<Result<bool>> read(KnownTables& known, std::deque<Change>& changes);
 
  private:
-  std::optional<sql::Command> command_for(const Table* table, Change& change);
-  void give_up(Change& change, size_t column) const;
+  struct Asked {
+    Change* change;
+    const Definition* table;
+    std::vector<const Definition::Column*> columns;  // what has become of those of its shape
+    const char* obstacle = nullptr;  // why its row cannot be read
+  };
+
+  async<Result<std::vector<Asked>>> choose(std::deque<Change>& changes);
+  static sql::Command command_for(const Asked& asked, size_t bytes_max);
+  async<Result<void>> take(KnownTables& known, const Asked& asked, const std::vector<List>& rows);
+  async<Result<void>> retype(const Asked& asked);
+  void row_is_gone(const Asked& asked) const;
+  void give_up(KnownTables& known, Change& change, const std::string& why) const;
+  Value placeholder(const Type& type) const;
 
   sql::Database& database_;
-  Log& log_;
   const Options& options_;
   size_t rows_ = 1;
-  std::string warned_of_;
+  std::map<uint32_t, Definition> tables_;  // until a read fails
+  ShapePtr retyped_from_, retyped_;
 };
 
 }  // namespace drom::capture

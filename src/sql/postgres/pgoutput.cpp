@@ -55,7 +55,9 @@ std::shared_ptr<const WalRelation> read_relation(Reader& in) {
   out->id = in.u32();
   out->schema = in.text();
   out->name = in.text();
-  out->identity_is_full = in.u8() == 'f';
+  const uint8_t identity = in.u8();
+  out->identity_is_full = identity == 'f';
+  out->identity_is_primary_key = identity == 'd';
   const uint16_t columns = in.u16();
   for (uint16_t i = 0; i < columns && !in.failed(); ++i) {
     if ((in.u8() & 1) != 0) out->identity.push_back(i);

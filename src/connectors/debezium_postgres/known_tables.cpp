@@ -1,0 +1,164 @@
+#include "connectors/debezium_postgres/known_tables.hpp"
+
+#include "drom/base/json.hpp"
+#include "outbox/relay/cdc_rows.hpp"
+#include "sql/column.hpp"
+
+namespace drom::capture {
+namespace {
+
+constexpr uint32_t kXidsDuringLookMax = 100'000;
+
+bool is_name_of(const sql::WalRelation& relation, const Listed& table) {
+  return relation.name == table.table && relation.schema == table.schema;
+}
+
+// The stream has had all rows of such a table under its name.
+bool was_always_published(const Listed& table) { return table.covered && table.renamed_by == 0; }
+
+}  // namespace
+
+async<Result<void>> KnownTables::review(const Survey& survey, sql::Command guard, bool inherited) {
+  const Look& look = survey.look;
+  bool changed = look.listing != survey_.look.listing;
+  if (!changed) {  // an operator can have deleted a row
+    const std::string query = "SELECT count(*) FROM " + options_.loads_table();
+    const Result<sql::Rows> count = co_await database_.execute(query, List());
+    if (!count) co_return count.error();
+    changed = sql::integer(count->rows.at(0).at(0)) != std::ssize(entries_);
+  }
+  if (changed) {
+    XidRange recent{look.slot_xid,
+                    static_cast<uint32_t>(outbox::SnapshotFilter(look.snapshot).xmax()) + kXidsDuringLookMax};
+    if (survey_.look.listing)
+      recent.from = static_cast<uint32_t>(outbox::SnapshotFilter(survey_.look.snapshot).xmin());
+    if (const Listed* own = look.listing->find(look.listing->loads_table))
+      recent = recent.after(own->created_by);
+    for (const auto& [id, table] : look.listing->tables)
+      if (recent.contains(table.created_by) && !(survey_.look.listing && survey_.look.listing->find(id)))
+        created_.insert(id);
+    const Result<void> entered = co_await enter(survey, std::move(guard), inherited, recent);
+    if (!entered) co_return entered;
+  }
+  survey_ = survey;
+  co_return Result<void>();
+}
+
+// The rows of a table that was created behind the slot's position are changes, and no old data.
+// The stream lacks those from before the table was published.
+bool KnownTables::needs_load(const Listed& table) const {
+  return options_.loads ||
+         (created_.contains(table.id) && !was_always_published(table) && !options_.skips('c') &&
+          (table.parent == 0 || !table.entry.empty()));
+}
+
+async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard, bool inherited,
+                                       XidRange recent) {
+  const std::string loads = options_.loads_table();
+  const std::string query = "SELECT name, stamp, xmin::text::bigint FROM " + loads;
+  const Result<sql::Rows> found = co_await database_.execute(query, List());
+  if (!found) co_return found.error();
+  Entries stored;
+  for (const List& row : found->rows)
+    stored[row[0].to_text()] = {row[1].to_text(), static_cast<uint32_t>(sql::integer(row[2]))};
+  Entries wanted;
+  const uint32_t now = recent.to - kXidsDuringLookMax;
+  // The row under its former name keeps a renamed table withheld.
+  for (const auto& [id, name] : survey.look.listing->known)
+    if (survey.withheld.contains(id)) wanted[name] = {std::to_string(id) + "//", now, true};
+  for (const Listed* table : survey.tables) wanted[table->name] = {survey.stamp(*table), now, true};
+  List gone;
+  for (const auto& [name, entry] : stored)
+    if (!wanted.contains(name) || wanted[name].stamp != entry.stamp) gone.emplace_back(name);
+  List added;
+  for (auto& [name, entry] : wanted) {
+    const Listed* const table = survey.find(name);
+    if (!stored.contains(name) || stored[name].stamp != entry.stamp)
+      added.emplace_back(List{name, entry.stamp, table && !inherited && needs_load(*table)});
+    else
+      entry = entries_.contains(name) && entries_[name].stamp == entry.stamp ? entries_[name] : stored[name];
+  }
+  report(survey, stored, inherited, recent);  // first, so that a crash loses no warning
+  std::vector<sql::Command> commands;
+  commands.push_back(std::move(guard));
+  commands.push_back({"DELETE FROM " + loads + " WHERE name IN (SELECT jsonb_array_elements_text($1::text::jsonb))",
+                      {to_json(std::move(gone))}});
+  commands.push_back({"INSERT INTO " + loads +
+                          " (name, stamp, requested) SELECT e ->> 0, e ->> 1, CASE e ->> 2 WHEN 'true' THEN now() END "
+                          "FROM jsonb_array_elements($1::text::jsonb) AS e ON CONFLICT DO NOTHING",
+                      {to_json(std::move(added))}});
+  const Result<std::vector<sql::Rows>> done = co_await database_.execute_all(std::move(commands));
+  if (!done) co_return done.error();
+  entries_ = std::move(wanted);
+  std::erase_if(doubts_, [&](const auto& one) { return !survey.find(one.first); });
+  std::erase_if(created_, [&](uint32_t id) {
+    const Listed* const table = survey.look.listing->find(id);
+    return !table || table->parent != 0 || survey.find(id);
+  });
+  co_return Result<void>();
+}
+
+void KnownTables::report(const Survey& survey, const Entries& stored, bool inherited, XidRange recent) {
+  for (const auto& [name, entry] : stored)
+    if (!survey.find(name) && !entry.stamp.ends_with("//"))
+      log_.warn(options_.uri,
+                "table " + name +
+                    " has left the publication or the route, so its changes are missing until it is loaded again");
+  for (const Listed* table : survey.tables) {
+    const auto known = stored.find(table->name);
+    if (known == stored.end()) {
+      const bool streamed = created_.contains(table->id) && (was_always_published(*table) || table->parent != 0);
+      if (!inherited && (!stored.empty() || survey_.look.listing) && !needs_load(*table) && !streamed)
+        doubt(table->name, "it is new to the route, and snapshotMode leaves out the rows that it has");
+    } else if (known->second.stamp != survey.stamp(*table)) {
+      if (!options_.truncates_before_load || !needs_load(*table))
+        doubt(table->name, "it was replaced, or has left the publication for a while");
+    } else if (!options_.router) {  // nobody keeps a copy of an outbox
+      for (const std::string& why : find_drift(survey_.look.listing.get(), *survey.look.listing, *table,
+                                               recent.after(table->published_by)))
+        doubt(table->name, why);
+    }
+  }
+}
+
+bool KnownTables::is_behind(const sql::WalRelation& relation, uint32_t xid) const {
+  if (!survey_.look.listing) return true;
+  const Listed* const table = survey_.look.listing->find(relation.id);
+  if (table && is_name_of(relation, *table)) return false;
+  return ((table && table->captured) || options_.captures(relation.schema, relation.name)) &&
+         !outbox::SnapshotFilter(survey_.look.snapshot).contains(xid);
+}
+
+const Listed* KnownTables::table_of(const sql::WalRelation& relation, uint32_t xid) {
+  const Listed* const table = survey_.find(relation.id);
+  if (table && is_name_of(relation, *table)) return nullptr;
+  const std::string name = relation.schema + "." + relation.name;
+  if (table) {
+    const Entry& entry = entries_.at(table->name);
+    if (!is_before(xid, entry.since)) return table;
+    if (!entry.is_new && !options_.captures(relation.schema, relation.name)) return table;
+    if (!entry.is_new) doubt(table->name, "some of its changes were sent as those of " + name);
+  }
+  if (survey_.find(name) && !(entries_.at(name).is_new && is_before(xid, entries_.at(name).since)))
+    doubt(name, "changes of another table were sent under its name");
+  return nullptr;
+}
+
+// Its changes under the former name are still sent.
+bool KnownTables::withholds(const sql::WalRelation& relation) const {
+  return survey_.withheld.contains(relation.id) &&
+         !entries_.contains(relation.schema + "." + relation.name);
+}
+
+void KnownTables::doubt(const std::string& table, const std::string& why) {
+  if (!doubts_[table].insert(why).second) return;
+  std::string literal;
+  for (const char c : table) literal.append(c == '\'' ? 2 : 1, c);
+  const Error warning(ErrorKind::data, "a copy of table " + table + " can differ from it: " + why,
+                      std::string(options_.truncates_before_load ? "" : "empty the copy, and ") +
+                          "load it again: UPDATE " + options_.loads_table() +
+                          " SET requested = now() WHERE name = '" + literal + "';");
+  log_.warn(options_.uri, warning.message());
+}
+
+}  // namespace drom::capture
