@@ -34,10 +34,13 @@ std::string publish_statement(const Options& options, const Listing& listing,
   return "CREATE PUBLICATION " + quoted_name(options.publication) +
          (ids.empty() ? "" : " FOR TABLE ") + tables + " WITH (publish_via_partition_root = true" +
          (listing.publishes_generated ? ", publish_generated_columns = stored" : "") +
-         (published_operations(options, listing) == "ct" ? ", publish = 'insert, truncate');" : ");");
+         (published_operations(options, listing) == "ct" ? ", publish = 'insert, truncate');"
+                                                         : ");");
 }
 
-bool is_member(const Listed& table) { return table.logged && (table.covered || !table.entry.empty()); }
+bool is_member(const Listed& table) {
+  return table.logged && (table.covered || !table.entry.empty());
+}
 
 // Sorts the captured tables into those that are published, can be published, or have a problem.
 class Surveyor {
@@ -52,10 +55,10 @@ class Surveyor {
       captured_.push_back(&table);
       for (const Listed* up = listing_.find(table.parent); up; up = listing_.find(up->parent))
         split_.insert(up->id);
-        if (std::ranges::any_of(table.columns, [&](const Listed::Column& column) {
-              return options.protects(table.name + "." + column.name);
-            }))
-          protected_.push_back(&table);
+      if (std::ranges::any_of(table.columns, [&](const Listed::Column& column) {
+            return protects(table.name + "." + column.name);
+          }))
+        protected_.push_back(&table);
     }
   }
 
@@ -63,7 +66,7 @@ class Surveyor {
     for (const Listed* table : captured_) take(*table);
     std::ranges::sort(out_.tables, {}, &Listed::name);
     check_patterns();
-    check_publication();
+    if (options_.streams) check_publication();
   }
 
  private:
@@ -97,7 +100,7 @@ class Surveyor {
         (listing_.via_root ? is_below(table, &Listed::captured) : split_.contains(table.id)))
       return;
     const std::string& name = table.sql_name;
-    if (!table.logged) {
+    if (!table.logged && options_.streams) {
       (is_named(table) && !options_.takes_over && !published ? out_.problems : out_.warnings)
           .emplace_back(ErrorKind::config, "table " + name + " is unlogged, so it has no changes",
                         "ALTER TABLE " + name + " SET LOGGED; or name it in tableExcludeList");
@@ -105,10 +108,14 @@ class Surveyor {
     }
     if (withhold(table)) return;
     if (!table.readable)
-      return problem(listing_.user + " cannot read table " + name,
-                     "GRANT SELECT ON " + name + " TO " + listing_.user + "; and USAGE on its schema");
+      return problem(
+          listing_.user + " cannot read table " + name,
+          "GRANT SELECT ON " + name + " TO " + listing_.user + "; and USAGE on its schema");
+    warn_of_limits(table);
+    if (!options_.streams) return out_.tables.push_back(&table);
     std::string generated = table.generated;
-    for (const Listed* leaf : listing_.leaves(table)) generated = std::max(generated, leaf->generated);
+    for (const Listed* leaf : listing_.leaves(table))
+      generated = std::max(generated, leaf->generated);
     // Before PostgreSQL 18 its changes would lack a part of the key, and from then on its writes fail.
     if (!generated.empty() && (generated == "v" || !listing_.publishes_generated))
       return problem("the key or replica identity of table " + name +
@@ -116,7 +123,6 @@ class Surveyor {
                      generated == "s" && listing_.can_publish_generated
                          ? "run: " + alter() + " SET (publish_generated_columns = stored);"
                          : "give it a primary key of plain columns, and REPLICA IDENTITY DEFAULT");
-    warn_of_limits(table);
     if (published) return out_.tables.push_back(&table);
     take_unpublished(table);
   }
@@ -154,10 +160,9 @@ class Surveyor {
     for (const std::string& origin : origins)
       for (const Listed::Column& column : table.columns) {
         const std::string end = "." + column.name;
-        if (!options_.protects(origin + end) || options_.protects(table.name + end) || is_named(table))
-          continue;
-        warn("table " + table.sql_name + " is left out, because it seems to have rows of " + origin +
-                 ", whose column " + column.name + " is excluded or masked",
+        if (!protects(origin + end) || protects(table.name + end) || is_named(table)) continue;
+        warn("table " + table.sql_name + " is left out, because it seems to have rows of " +
+                 origin + ", whose column " + column.name + " is excluded or masked",
              "exclude or mask " + table.name + end +
                  " too, or write the table's name into tableExcludeList or tableIncludeList");
         out_.withheld.insert(table.id);
@@ -169,10 +174,12 @@ class Surveyor {
   void warn_of_limits(const Listed& table) {
     const std::string& name = table.sql_name;
     if (table.hides_rows)
-      warn("row-level security can hide rows of table " + name +
-               ", so it cannot be loaded, and large values that an update leaves unchanged are missing",
-           "run: ALTER ROLE " + listing_.user + " BYPASSRLS; or give that role a policy USING (true)");
-    if (table.deferrable && !(options_.skips('u') && options_.skips('d')))
+      warn(
+          "row-level security can hide rows of table " + name +
+              ", so it cannot be loaded, and large values that an update leaves unchanged are missing",
+          "run: ALTER ROLE " + listing_.user +
+              " BYPASSRLS; or give that role a policy USING (true)");
+    if (table.deferrable && options_.streams && !(options_.skips('u') && options_.skips('d')))
       warn("the key of table " + name +
                " is deferrable, so a copy loses rows when two have one key for a moment",
            "make the key NOT DEFERRABLE, or make another unique index its REPLICA IDENTITY");
@@ -182,20 +189,23 @@ class Surveyor {
                         ", which inherits from it",
                     "name its children in tableIncludeList; their rows come under their own names");
     for (const Listed* leaf : listing_.leaves(table))
-      if (!leaf->logged && leaf != &table)
-        warn("partition " + leaf->sql_name + " of table " + name + " is unlogged, so it has no changes",
+      if (!leaf->logged && leaf != &table && options_.streams)
+        warn("partition " + leaf->sql_name + " of table " + name +
+                 " is unlogged, so it has no changes",
              "ALTER TABLE " + leaf->sql_name + " SET LOGGED;");
   }
 
   void check_patterns() {
     for (const NameFilter::Pattern& pattern : options_.tables.include)
-      if (std::ranges::none_of(captured_, [&](const Listed* one) { return pattern.matches(one->name); }))
+      if (std::ranges::none_of(captured_,
+                               [&](const Listed* one) { return pattern.matches(one->name); }))
         warn("no table matches '" + pattern.text + "' yet",
              "tableIncludeList takes regular expressions for SCHEMA.TABLE");
     // The name of a partition does not count if its rows come under that of its root.
     std::vector<const Listed*> sent = captured_;
     std::erase_if(sent, [&](const Listed* table) {
-      return !is_published(*table) && (listing_.via_root ? is_below(*table, &Listed::captured) : table->partitioned);
+      return !is_published(*table) &&
+             (listing_.via_root ? is_below(*table, &Listed::captured) : table->partitioned);
     });
     for (const NameFilter::Pattern& pattern : options_.columns.exclude)
       if (std::ranges::none_of(sent, [&](const Listed* table) {
@@ -224,6 +234,7 @@ class Surveyor {
       out_.publish = publish;
   }
 
+  bool protects(const std::string& column) const { return !options_.columns.passes(column); }
   std::string alter() const { return alter_publication(options_); }
   void problem(std::string what, std::string cure) {
     out_.problems.emplace_back(ErrorKind::config, std::move(what), std::move(cure));
@@ -314,7 +325,8 @@ async<Result<Survey>> publish_tables(sql::Database& database, const Options& opt
                                   "the captured tables cannot be published: " + done.error().what,
                                   "let their owner run: " + survey->publish);
   else if (listing.publication.empty())
-    co_return Error(ErrorKind::transient, "the publication cannot be created: " + done.error().what);
+    co_return Error(ErrorKind::transient,
+                    "the publication cannot be created: " + done.error().what);
   else
     survey->warnings.emplace_back(ErrorKind::transient,
                                   "table " + listing.find(survey->unpublished.front())->sql_name +

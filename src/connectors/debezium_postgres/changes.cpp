@@ -44,13 +44,15 @@ bool Changes::is_known(const std::shared_ptr<const sql::WalRelation>& relation) 
   Known& known = at->second;
   if (known.xid == xid_) return true;
   const Listed* const table = loader_.known().table_of(*relation, xid_);
-  if (known.name != (table ? table->name : "") || known.withheld != loader_.known().withholds(*relation))
+  if (known.name != (table ? table->name : "") ||
+      known.withheld != loader_.known().withholds(*relation))
     return false;
   known.xid = xid_;
   return true;
 }
 
-const std::shared_ptr<const sql::WalRelation>* Changes::unknown_relation(const sql::WalEvent& event) {
+const std::shared_ptr<const sql::WalRelation>* Changes::unknown_relation(
+    const sql::WalEvent& event) {
   const auto is_unknown = [this](const auto& relation) { return !is_known(relation); };
   if (event.relation) return is_unknown(event.relation) ? &event.relation : nullptr;
   const auto at = std::ranges::find_if(event.truncated, is_unknown);

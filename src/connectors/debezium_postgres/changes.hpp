@@ -31,7 +31,7 @@ class Changes {
  private:
   struct Known {
     std::shared_ptr<const sql::WalRelation> relation;
-    ShapePtr shape;  // null: the table is not captured
+    ShapePtr shape;    // null: the table is not captured
     std::string name;  // under which its changes are sent, if that is not the name in `relation`
     bool withheld = false;
     uint32_t xid = 0;  // for which all this holds

@@ -34,7 +34,7 @@ std::vector<sql::TableNeed> needs_of(const sql::Database& database, const Option
 // The statement cannot be tried, so this asks for the rights that it takes.
 async<> check_may_publish(sql::Database& database, const Options& options, const Survey& survey,
                           Findings& out) {
-  const List params{options.publication, survey.unpublished};
+  const List params{options.publication, oid_array(survey.unpublished)};
   const List may = co_await sql::first_row(
       database,
       "SELECT coalesce((SELECT pg_has_role(pubowner, 'USAGE') FROM pg_publication WHERE pubname = $1::text), "

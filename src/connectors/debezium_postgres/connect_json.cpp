@@ -133,10 +133,14 @@ void append_decimal(std::string& out, std::string_view text, int32_t modifier,
          R"(,"value":")" + unscaled(text) + "\"}";
 }
 
-// "-$1,234.50" as -1234.50; Debezium assumes two decimals too.
-std::string money_digits(std::string_view text) {
-  std::string out;
-  std::ranges::copy_if(text, std::back_inserter(out), is_digit);
+// "-$1,234.50" as -1234.50. Debezium has two decimals, also where lc_monetary has none or three.
+std::string money_digits(std::string_view text, int32_t decimals) {
+  uint64_t units = 0;
+  for (const char c : text)
+    if (is_digit(c)) units = units * 10 + static_cast<uint64_t>(c - '0');
+  for (; decimals > 2; --decimals) units = (units + (decimals == 3 ? 5 : 0)) / 10;
+  std::string out = std::to_string(units);
+  if (decimals >= 0) out.append(static_cast<size_t>(2 - decimals), '0');
   if (out.size() < 3) out.insert(0, 3 - out.size(), '0');
   return (text.find_first_of("-(") == kNone ? "" : "-") + out.insert(out.size() - 2, ".");
 }
@@ -257,7 +261,9 @@ void append_scalar(std::string& out, const Value& value, const Type& type,
     case kFloat4:
     case kFloat8: return append_real(out, text);
     case kNumeric: return append_decimal(out, text, type.modifier, encoding.decimals);
-    case kMoney: return append_decimal(out, money_digits(text), kTwoDecimals, encoding.decimals);
+    case kMoney:
+      return append_decimal(out, money_digits(text, type.modifier), kTwoDecimals,
+                            encoding.decimals);
     case kDate:
       if (text.ends_with("infinity"))
         return static_cast<void>(out += text[0] == '-' ? kDateMin : kDateMax);

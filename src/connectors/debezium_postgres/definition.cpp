@@ -67,11 +67,12 @@ Equality equality_of(std::string_view type, bool has_modifier) {
   if (has_modifier && is_among(type, {"numeric", "bpchar"})) return Equality::exact;
   if (is_among(type, {"numeric", "float4", "float8"})) return Equality::number;
   if (type.starts_with('_')) type.remove_prefix(1);  // an array
-  const bool exact = is_among(
-      type, {"int2", "int4", "int8", "oid", "bool", "text", "varchar", "name", "char", "bytea",
-             "uuid", "date", "time", "timetz", "timestamp", "timestamptz", "money", "inet", "cidr",
-             "macaddr", "macaddr8", "bit", "varbit", "pg_lsn", "ltree", "int4range", "int8range",
-             "daterange", "tsrange", "tstzrange"});
+  const bool exact =
+      is_among(type, {"int2",    "int4",      "int8",      "oid",         "bool",    "text",
+                      "varchar", "name",      "char",      "bytea",       "uuid",    "date",
+                      "time",    "timetz",    "timestamp", "timestamptz", "money",   "inet",
+                      "cidr",    "macaddr",   "macaddr8",  "bit",         "varbit",  "pg_lsn",
+                      "ltree",   "int4range", "int8range", "daterange",   "tsrange", "tstzrange"});
   return exact ? Equality::exact : Equality::unknown;
 }
 
@@ -100,9 +101,10 @@ std::vector<const Definition::Column*> Definition::follow(const sql::WalRelation
     return column->name == name || !is_before(column->altered, xid);
   };
   // The transaction itself can have dropped a column before or after its change.
-  for (const uint32_t from : {xid + 1, xid}) {
+  for (const uint32_t first : {xid + 1, xid}) {
     for (const Column& column : columns)
-      if (out.size() < then.columns.size() && (!column.dropped || !is_before(column.altered, from)))
+      if (out.size() < then.columns.size() &&
+          (!column.dropped || !is_before(column.altered, first)))
         out.push_back(&column);
     if (xid != 0 && std::ranges::equal(out, then.columns, could_be)) break;
     out.clear();
@@ -162,8 +164,9 @@ async<Result<TableRows>> read_tables(sql::Database& database, const Options& opt
   schemas.erase("pg_catalog");
   // The settings need a round trip of their own, because preparing a statement already locks.
   std::vector<sql::Command> settings;
-  settings.push_back({sql::fill(std::string(sql::kWalTextSettings), {{"local", "true"}}) + kReadSettings,
-                      {separated(schemas, ",")}});
+  settings.push_back(
+      {sql::fill(std::string(sql::kWalTextSettings), {{"local", "true"}}) + kReadSettings,
+       {separated(schemas, ",")}});
   Result<std::unique_ptr<sql::Transaction>> begun =
       co_await database.begin_isolated(Isolation::read_committed);
   if (!begun) co_return begun.error();

@@ -49,7 +49,8 @@ bool resembles(const Listed& table, const Listed& other) {
 }
 
 uint32_t detached_by(const Listed& table, const Listed& root) {
-  if (!root.partitioned || !table.seems_detached || table.id == root.id || table.columns.empty() || !resembles(table, root))
+  if (!root.partitioned || !table.seems_detached || table.id == root.id || table.columns.empty() ||
+      !resembles(table, root))
     return 0;
   return table.columns.front().altered_by;
 }

@@ -18,7 +18,8 @@ RowKey choose_key(const sql::WalRelation& relation, const Definition& now, uint3
   const std::vector<size_t>& identity = relation.identity;
   RowKey out;
   for (const size_t i : now.key) {
-    const auto at = static_cast<size_t>(std::ranges::find(columns, &now.columns[i]) - columns.begin());
+    const auto at =
+        static_cast<size_t>(std::ranges::find(columns, &now.columns[i]) - columns.begin());
     if (at < columns.size() && (identity.empty() || std::ranges::count(identity, at) > 0))
       out.columns.push_back(at);
   }
@@ -98,8 +99,9 @@ std::string order_key(const Shape& shape, const List& row) {
   List common(row.size());
   for (size_t n = 0; n < key.columns.size(); ++n) {
     const size_t i = key.columns[n];
-    common[i] = key.equality[n] == Equality::exact ? row[i]
-                                                   : Value(common_text(row[i].raw(), key.equality[n]));
+    common[i] = key.equality[n] == Equality::exact
+                    ? row[i]
+                    : Value(common_text(row[i].raw(), key.equality[n]));
   }
   return exact_key(shape, common);
 }

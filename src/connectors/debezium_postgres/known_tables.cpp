@@ -28,14 +28,16 @@ async<Result<void>> KnownTables::review(const Survey& survey, sql::Command guard
     changed = sql::integer(count->rows.at(0).at(0)) != std::ssize(entries_);
   }
   if (changed) {
-    XidRange recent{look.slot_xid,
-                    static_cast<uint32_t>(outbox::SnapshotFilter(look.snapshot).xmax()) + kXidsDuringLookMax};
+    XidRange recent{
+        look.slot_xid,
+        static_cast<uint32_t>(outbox::SnapshotFilter(look.snapshot).xmax()) + kXidsDuringLookMax};
     if (survey_.look.listing)
       recent.from = static_cast<uint32_t>(outbox::SnapshotFilter(survey_.look.snapshot).xmin());
     if (const Listed* own = look.listing->find(look.listing->loads_table))
       recent = recent.after(own->created_by);
     for (const auto& [id, table] : look.listing->tables)
-      if (recent.contains(table.created_by) && !(survey_.look.listing && survey_.look.listing->find(id)))
+      if (recent.contains(table.created_by) &&
+          !(survey_.look.listing && survey_.look.listing->find(id)))
         created_.insert(id);
     const Result<void> entered = co_await enter(survey, std::move(guard), inherited, recent);
     if (!entered) co_return entered;
@@ -47,9 +49,8 @@ async<Result<void>> KnownTables::review(const Survey& survey, sql::Command guard
 // The rows of a table that was created behind the slot's position are changes, and no old data.
 // The stream lacks those from before the table was published.
 bool KnownTables::needs_load(const Listed& table) const {
-  return options_.loads ||
-         (created_.contains(table.id) && !was_always_published(table) && !options_.skips('c') &&
-          (table.parent == 0 || !table.entry.empty()));
+  return options_.loads || (created_.contains(table.id) && !was_always_published(table) &&
+                            !options_.skips('c') && (table.parent == 0 || !table.entry.empty()));
 }
 
 async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard, bool inherited,
@@ -76,17 +77,20 @@ async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard,
     if (!stored.contains(name) || stored[name].stamp != entry.stamp)
       added.emplace_back(List{name, entry.stamp, table && !inherited && needs_load(*table)});
     else
-      entry = entries_.contains(name) && entries_[name].stamp == entry.stamp ? entries_[name] : stored[name];
+      entry = entries_.contains(name) && entries_[name].stamp == entry.stamp ? entries_[name]
+                                                                             : stored[name];
   }
   report(survey, stored, inherited, recent);  // first, so that a crash loses no warning
   std::vector<sql::Command> commands;
   commands.push_back(std::move(guard));
-  commands.push_back({"DELETE FROM " + loads + " WHERE name IN (SELECT jsonb_array_elements_text($1::text::jsonb))",
+  commands.push_back({"DELETE FROM " + loads +
+                          " WHERE name IN (SELECT jsonb_array_elements_text($1::text::jsonb))",
                       {to_json(std::move(gone))}});
-  commands.push_back({"INSERT INTO " + loads +
-                          " (name, stamp, requested) SELECT e ->> 0, e ->> 1, CASE e ->> 2 WHEN 'true' THEN now() END "
-                          "FROM jsonb_array_elements($1::text::jsonb) AS e ON CONFLICT DO NOTHING",
-                      {to_json(std::move(added))}});
+  commands.push_back(
+      {"INSERT INTO " + loads +
+           " (name, stamp, requested) SELECT e ->> 0, e ->> 1, CASE e ->> 2 WHEN 'true' THEN now() END "
+           "FROM jsonb_array_elements($1::text::jsonb) AS e ON CONFLICT DO NOTHING",
+       {to_json(std::move(added))}});
   const Result<std::vector<sql::Rows>> done = co_await database_.execute_all(std::move(commands));
   if (!done) co_return done.error();
   entries_ = std::move(wanted);
@@ -98,24 +102,29 @@ async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard,
   co_return Result<void>();
 }
 
-void KnownTables::report(const Survey& survey, const Entries& stored, bool inherited, XidRange recent) {
+void KnownTables::report(const Survey& survey, const Entries& stored, bool inherited,
+                         XidRange recent) {
   for (const auto& [name, entry] : stored)
     if (!survey.find(name) && !entry.stamp.ends_with("//"))
-      log_.warn(options_.uri,
-                "table " + name +
-                    " has left the publication or the route, so its changes are missing until it is loaded again");
+      log_.warn(
+          options_.uri,
+          "table " + name +
+              " has left the publication or the route, so its changes are missing until it is loaded again");
   for (const Listed* table : survey.tables) {
     const auto known = stored.find(table->name);
     if (known == stored.end()) {
-      const bool streamed = created_.contains(table->id) && (was_always_published(*table) || table->parent != 0);
-      if (!inherited && (!stored.empty() || survey_.look.listing) && !needs_load(*table) && !streamed)
-        doubt(table->name, "it is new to the route, and snapshotMode leaves out the rows that it has");
+      const bool streamed =
+          created_.contains(table->id) && (was_always_published(*table) || table->parent != 0);
+      if (!inherited && (!stored.empty() || survey_.look.listing) && !needs_load(*table) &&
+          !streamed)
+        doubt(table->name,
+              "it is new to the route, and snapshotMode leaves out the rows that it has");
     } else if (known->second.stamp != survey.stamp(*table)) {
       if (!options_.truncates_before_load || !needs_load(*table))
         doubt(table->name, "it was replaced, or has left the publication for a while");
     } else if (!options_.router) {  // nobody keeps a copy of an outbox
-      for (const std::string& why : find_drift(survey_.look.listing.get(), *survey.look.listing, *table,
-                                               recent.after(table->published_by)))
+      for (const std::string& why : find_drift(survey_.look.listing.get(), *survey.look.listing,
+                                               *table, recent.after(table->published_by)))
         doubt(table->name, why);
     }
   }

@@ -39,7 +39,8 @@ class KnownTables {
   };
   using Entries = std::map<std::string, Entry>;
 
-  async<Result<void>> enter(const Survey& survey, sql::Command guard, bool inherited, XidRange recent);
+  async<Result<void>> enter(const Survey& survey, sql::Command guard, bool inherited,
+                            XidRange recent);
   bool needs_load(const Listed& table) const;
   void report(const Survey& survey, const Entries& stored, bool inherited, XidRange recent);
 

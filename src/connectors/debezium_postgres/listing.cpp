@@ -91,7 +91,9 @@ Listed listed_in(const List& row, const Options& options) {
 
 void add_details(Listed& table, const List& row) {
   // What the creating transaction did is no later change.
-  const auto later = [&](const Value& xid) { return id_in(xid) == table.created_by ? 0 : id_in(xid); };
+  const auto later = [&](const Value& xid) {
+    return id_in(xid) == table.created_by ? 0 : id_in(xid);
+  };
   if (row[1].is_list())
     for (const Value& entry : *row[1].as_list()) {
       const List& column = *entry.as_list();
@@ -117,10 +119,12 @@ async<Result<void>> list_tables(sql::Database& database, const Options& options,
   commands.push_back({sql::fill_arguments(kTables, {covered}), {head[4]}});
   commands.push_back({"SELECT inhparent, inhrelid, xmin::text::bigint FROM pg_inherits", {}});
   if (out.loads_table != 0)
-    commands.push_back({"SELECT split_part(stamp, '/', 1), name FROM " + options.loads_table(), {}});
+    commands.push_back(
+        {"SELECT split_part(stamp, '/', 1), name FROM " + options.loads_table(), {}});
   const Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));
   if (!found) co_return found.error();
-  for (const List& row : (*found)[1].rows) out.tables.emplace(id_in(row[0]), listed_in(row, options));
+  for (const List& row : (*found)[1].rows)
+    out.tables.emplace(id_in(row[0]), listed_in(row, options));
   for (const List& row : (*found)[2].rows) {
     if (!out.find(id_in(row[0])) || !out.find(id_in(row[1]))) continue;  // an index
     Listed& parent = out.tables.at(id_in(row[0]));
@@ -200,7 +204,8 @@ async<Result<Look>> look_at_catalog(sql::Database& database, const Options& opti
   listing->operations = head[5].to_text();
   listing->via_root = head[6] != Value(false);
   listing->can_publish_generated = sql::integer(head[7]) >= 180'000;
-  listing->publishes_generated = head[4].is_null() ? listing->can_publish_generated : is_true(head[8]);
+  listing->publishes_generated =
+      head[4].is_null() ? listing->can_publish_generated : is_true(head[8]);
   listing->loads_table = id_in(head[10]);
   Result<void> listed = co_await list_tables(database, options, head, *listing);
   if (listed) listed = co_await list_details(database, *listing);

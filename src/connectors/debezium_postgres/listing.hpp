@@ -55,10 +55,10 @@ struct Listing {
 
   std::map<uint32_t, Listed> tables;
   std::vector<uint32_t> detached;  // those that seem so
-  std::string version;      // changes with all that is listed
-  std::string user;         // quoted
-  std::string publication;  // its oid; empty if there is none
-  std::string operations;   // that it publishes, of c, u, d and t
+  std::string version;             // changes with all that is listed
+  std::string user;                // quoted
+  std::string publication;         // its oid; empty if there is none
+  std::string operations;          // that it publishes, of c, u, d and t
   bool via_root = true;
   bool can_publish_generated = false, publishes_generated = false;
   uint32_t loads_table = 0;               // its oid

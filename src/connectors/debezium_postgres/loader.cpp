@@ -39,8 +39,8 @@ std::string tid_of(int64_t item) {
 }
 
 // A table without a key is read by the items of its pages: `position` has the first one, and the text of kSize.
-sql::Command chunk_command(const Definition& table, const std::string& filter, const Shape& shape, const List& position,
-                           size_t rows) {
+sql::Command chunk_command(const Definition& table, const std::string& filter, const Shape& shape,
+                           const List& position, size_t rows) {
   std::vector<std::string> columns, conditions, key;
   for (size_t i = 0; i < shape.columns.size(); ++i) {
     const bool needed = shape.columns[i].shown || std::ranges::count(shape.key, i) > 0;
@@ -59,8 +59,7 @@ sql::Command chunk_command(const Definition& table, const std::string& filter, c
     for (const size_t i : table.key) compared.push_back(&table.columns[i]);
     conditions.push_back(compare_columns(compared, ">"));
   }
-  std::string text =
-      "SELECT ROW(" + separated(columns) + ")::text AS drom_row FROM " + table.from;
+  std::string text = "SELECT ROW(" + separated(columns) + ")::text AS drom_row FROM " + table.from;
   if (!conditions.empty()) text += " WHERE " + separated(conditions, " AND ");
   if (!key.empty()) text += " ORDER BY " + separated(key) + " LIMIT " + std::to_string(rows);
   // The rows behind unexpectedly large ones are null.
@@ -204,11 +203,15 @@ async<Result<void>> Loader::define(const Listed& table, Load& load) {
                     "give the reader's role BYPASSRLS, or a policy USING (true)");
   if (table.filtered) {
     std::vector<sql::Command> ask;
-    ask.push_back({"SELECT pg_get_expr(prqual, prrelid) FROM pg_publication_rel WHERE oid = $1::text::oid", {table.entry}});
+    ask.push_back(
+        {"SELECT pg_get_expr(prqual, prrelid) FROM pg_publication_rel WHERE oid = $1::text::oid",
+         {table.entry}});
     std::vector<const Definition*> tables(1, &*now);
-    const Result<TableRows> read = co_await read_tables(database_, options_, std::move(tables), std::move(ask));
+    const Result<TableRows> read =
+        co_await read_tables(database_, options_, std::move(tables), std::move(ask));
     if (!read) co_return read.error();
-    if (read->results[0].rows.empty()) co_return Error(ErrorKind::transient, "its publication has just been altered");
+    if (read->results[0].rows.empty())
+      co_return Error(ErrorKind::transient, "its publication has just been altered");
     load.filter = read->results[0].rows[0][0].to_text();
   }
   Result<ShapePtr> shape = co_await describe_with_key(database_, options_, now->relation, *now, 0);
@@ -241,7 +244,8 @@ async<Result<void>> Loader::read_chunk(const std::string& leaves, Load& load) {
   commands.push_back(chunk_command(*load.definition, load.filter, shape, position, load.rows));
   if (shape.key.empty()) commands.push_back({kSize, {leaves}});
   std::vector<const Definition*> tables(1, &*load.definition);
-  const Result<TableRows> read = co_await read_tables(database_, options_, std::move(tables), std::move(commands));
+  const Result<TableRows> read =
+      co_await read_tables(database_, options_, std::move(tables), std::move(commands));
   // The position is no value of the key's new type.
   if (!read && read.error().type.starts_with("22")) load.position.clear();
   if (!read) co_return read.error();
@@ -268,17 +272,21 @@ async<Result<void>> Loader::read_chunk(const std::string& leaves, Load& load) {
 async<Result<void>> Loader::begin_chunk(const Load& load, std::string snapshot) {
   const std::string& name = load.shape->name;
   std::vector<sql::Command> commands;
-  commands.push_back({"SELECT pg_current_wal_insert_lsn()::text, set_config('synchronous_commit', 'local', true), "
-                      "set_config('lock_timeout', '1s', true)", {}});
-  commands.push_back({"UPDATE " + options_.loads_table() + " SET stamp = stamp WHERE name = $1::text", {name}});
+  commands.push_back(
+      {"SELECT pg_current_wal_insert_lsn()::text, set_config('synchronous_commit', 'local', true), "
+       "set_config('lock_timeout', '1s', true)",
+       {}});
+  commands.push_back(
+      {"UPDATE " + options_.loads_table() + " SET stamp = stamp WHERE name = $1::text", {name}});
   const Result<std::vector<sql::Rows>> done = co_await database_.execute_all(std::move(commands));
   if (!done) co_return done.error();
   const sql::Lsn watermark = sql::parse_lsn(done->front().rows.at(0).at(0).raw()).value_or(0);
-  chunk_.emplace(Chunk{load.shape, outbox::SnapshotFilter(snapshot), watermark, {}, {}, {name, load.request, {}}});
+  chunk_.emplace(Chunk{
+      load.shape, outbox::SnapshotFilter(snapshot), watermark, {}, {}, {name, load.request, {}}});
   co_return Result<void>();
 }
 
-void Loader::take_rows( Load& load, const sql::Rows& rows, const List& size) {
+void Loader::take_rows(Load& load, const sql::Rows& rows, const List& size) {
   const Shape& shape = *load.shape;
   size_t largest = 0;
   chunk_->rows.reserve(rows.rows.size());
@@ -324,7 +332,8 @@ void Loader::separate_keys(const ShapePtr& shape, std::deque<Change>& out) {
 
 void Loader::saw(const Change& change) {
   if (unseen_.empty() || unseen_.back() != change.xid) unseen_.push_back(change.xid);
-  if (!chunk_ || chunk_->truncates || chunk_->shape->id != change.shape->id || chunk_->snapshot.contains(change.xid))
+  if (!chunk_ || chunk_->truncates || chunk_->shape->id != change.shape->id ||
+      chunk_->snapshot.contains(change.xid))
     return;
   if (change.operation == 't') {
     for (Change& row : chunk_->rows) row.shape.reset();
@@ -353,7 +362,8 @@ void Loader::reached(sql::Lsn lsn, std::deque<Change>& out) {
   Load& load = loads_.at(progress.table);
   if (!std::exchange(load.begun, true)) known_.load_begins(progress.table);
   if (chunk.truncates)
-    chunk.rows.push_back({.shape = chunk.shape, .operation = 't', .id = id_of(progress.table, load, "")});
+    chunk.rows.push_back(
+        {.shape = chunk.shape, .operation = 't', .id = id_of(progress.table, load, "")});
   separate_keys(chunk.shape, out);
   for (Change& row : chunk.rows) {
     row.lsn = lsn;
@@ -367,7 +377,8 @@ void Loader::reached(sql::Lsn lsn, std::deque<Change>& out) {
   } else {
     load.position = *parse_json(progress.position.raw())->as_list();
   }
-  (chunk.truncates ? out.back() : out.emplace_back()).progress = std::make_shared<Progress>(std::move(chunk.progress));
+  (chunk.truncates ? out.back() : out.emplace_back()).progress =
+      std::make_shared<Progress>(std::move(chunk.progress));
 }
 
 }  // namespace drom::capture

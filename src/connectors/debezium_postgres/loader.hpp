@@ -59,7 +59,7 @@ class Loader {
     size_t rows = 16;
     ShapePtr shape;
     std::optional<Definition> definition;  // of which `shape` is; until a read fails
-    std::string filter;  // the publication's condition for rows; can be empty
+    std::string filter;                    // the publication's condition for rows; can be empty
   };
   struct Chunk {
     ShapePtr shape;

@@ -30,6 +30,7 @@ struct Change {
   // What a checkpoint stores once this change is delivered.
   outbox::StreamPlace place{};
   std::shared_ptr<const Progress> progress{};
+  bool silent = false;  // it gives no message
 };
 
 // Adds none for a skipped change, and up to three for a changed key. Moves from `change`.

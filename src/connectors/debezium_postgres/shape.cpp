@@ -4,7 +4,6 @@
 #include <map>
 
 #include "base/text.hpp"
-#include "connectors/debezium_postgres/catalog.hpp"
 #include "drom/base/json.hpp"
 #include "sql/column.hpp"
 
@@ -35,11 +34,11 @@ std::string topic_of(std::string name) {
 }  // namespace
 
 async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
-                                 sql::WalRelation relation) {
+                                 sql::WalRelation relation, RowKey key) {
   std::vector<sql::Command> commands;
   const auto text_of = [](unsigned oid) { return std::to_string(oid); };
   commands.push_back({kTypes, {"{" + separated(relation.types, ",", text_of) + "}"}});
-  commands.push_back(key_command(relation));
+  commands.push_back({"SELECT current_database()::text, scale(0::money::numeric)", {}});
   const Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));
   if (!found) co_return found.error();
   std::map<int64_t, Type> types;
@@ -62,10 +61,13 @@ async<Result<ShapePtr>> describe(sql::Database& database, const Options& options
     const std::string& name = relation.columns[i];
     Type type = types[relation.types[i]];
     type.modifier = std::max(type.modifier, relation.modifiers[i]);
+    if (type.oid == kMoney) type.modifier = static_cast<int32_t>(sql::integer(facts[1]));
     shape->columns.push_back({name, to_json(name) + ":", relation.types[i], type,
                               options.columns.passes(shape->name + "." + name)});
   }
-  choose_key(relation, facts, *shape);
+  shape->key = key.columns;
+  shape->row_key = std::move(key);
+  shape->relation = relation;
   co_return ShapePtr(std::move(shape));
 }
 

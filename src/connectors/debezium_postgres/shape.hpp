@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/debezium_postgres/key.hpp"
 #include "connectors/debezium_postgres/values.hpp"
 #include "drom/sql/database.hpp"
 #include "sql/replication.hpp"
@@ -27,10 +28,12 @@ struct Shape {
   std::string source_json;  // the members name, db, schema and table
   std::vector<Column> columns;
   std::vector<size_t> key;
+  RowKey row_key;             // with the same columns
+  sql::WalRelation relation;  // of which this was made
 };
 using ShapePtr = std::shared_ptr<const Shape>;
 
 async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
-                                 sql::WalRelation relation);
+                                 sql::WalRelation relation, RowKey key);
 
 }  // namespace drom::capture

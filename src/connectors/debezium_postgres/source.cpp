@@ -53,6 +53,9 @@ class CaptureSource final : public outbox::LogSource {
            {"drom_capture_retained_bytes", "Write-ahead log that the server keeps for the slot.",
             slot_->lag},
            {"drom_capture_tables_loading", "Tables whose load has not ended.", loader_->pending()},
+           {"drom_capture_tables_inexact",
+            "Tables whose copy can differ until they are loaded again.",
+            loader_->known().doubted()},
            {"drom_capture_problems",
             "Tables that are not captured, and other faults of the publication.",
             survey_.problems.size()}});
@@ -196,7 +199,7 @@ class CaptureSource final : public outbox::LogSource {
   void start_at(outbox::StreamPlace place) {
     queue_.clear();
     truncated_.clear();
-    changes_.emplace(database_, shard_.log, options_, *loader_, place);
+    changes_.emplace(database_, shard_, options_, *loader_, place);
     survey_at_ = place_at_ = {};
   }
 
@@ -254,7 +257,7 @@ class CaptureSource final : public outbox::LogSource {
   async<Result<void>> survey() {
     const Result<void> timed = co_await time_.synchronize();
     if (!timed) co_return timed;
-    Result<Survey> found = co_await publish_tables(database_, options_);
+    Result<Survey> found = co_await publish_tables(database_, options_, &survey_);
     if (!found) co_return found.error();
     survey_ = std::move(*found);
     std::set<std::string> said;
@@ -285,13 +288,13 @@ class CaptureSource final : public outbox::LogSource {
   // A load that fails does not hold up the stream.
   async<Result<void>> fill() {
     if (!changes_->has_events()) {
-      const Result<void> loaded = co_await loader_->advance(survey_, queue_);
+      const Result<void> loaded = co_await loader_->advance(survey_);
       if (!loaded) {
         survey_at_ = {};
         if (std::exchange(load_error_, loaded.error().message()) != loaded.error().message())
           shard_.log.warn(options_.uri, load_error_);
       }
-      if (!queue_.empty() || !stream_) co_return Result<void>();
+      if (!stream_) co_return Result<void>();
       if (std::exchange(gathers_, false)) co_await shard_.clock.sleep(outbox::kGather);
       Result<std::vector<sql::WalEvent>> events =
           co_await stream_->read(kEventsMax, loader_->pending() > 0 ? 10 * kShortWait : kWait);
@@ -311,7 +314,7 @@ class CaptureSource final : public outbox::LogSource {
     if (!truncated_.empty() || queue_.front().operation == 't')
       co_return co_await deliver_truncate(out);
     if (!queue_.front().unread.empty()) {
-      const Result<bool> read = co_await toast_.read(survey_, queue_);
+      const Result<bool> read = co_await toast_.read(loader_->known(), queue_);
       if (!read) co_return read.error();
       if (!*read) co_await rest(kShortWait);
     }
@@ -328,7 +331,7 @@ class CaptureSource final : public outbox::LogSource {
     const size_t first = out.rows.size();
     const size_t bytes = bytes_in(change.before) + bytes_in(change.after) +
                          100 * (change.before.size() + change.after.size());
-    add_messages(options_, change, now, out.rows);
+    if (!change.silent) add_messages(options_, change, now, out.rows);
     const LogPosition position =
         pass({0, change.place, change.time, bytes, std::move(change.progress)});
     change_serial_ = serial_;
@@ -352,10 +355,12 @@ class CaptureSource final : public outbox::LogSource {
     const Result<sql::Rows> held = co_await database_.run(std::move(ask));
     if (!held) co_return held.error();
     if (!held->rows.empty())
-      co_return Error(ErrorKind::transient,
-                      "all changes wait at a truncate of " + table +
-                          ", because a change of that table has failed",
-                      "retry or discard it with `drom dlq`");
+      co_return Error(
+          ErrorKind::transient,
+          std::string("all changes wait at ") +
+              (truncated_.empty() && queue_.front().silent ? "the new key of " : "a truncate of ") +
+              table + ", because a change of that table has failed",
+          "retry or discard it with `drom dlq`");
     if (std::exchange(truncated_, {}).empty()) {
       truncated_ = table;
       deliver_first(shard_.clock.wall(), out);
@@ -398,7 +403,7 @@ class CaptureSource final : public outbox::LogSource {
   std::optional<Loader> loader_;
   std::optional<Changes> changes_;
   std::deque<Change> queue_;
-  ToastReader toast_{database_, shard_.log, options_};
+  ToastReader toast_{database_, options_};
   std::deque<Passed> passed_;  // with the relay, and not in a checkpoint yet
 
   uint64_t serial_ = 0;

@@ -26,7 +26,8 @@ async<Result<bool>> ToastReader::read(KnownTables& known, std::deque<Change>& ch
     commands.push_back(command_for(one, commands.empty() ? INT64_MAX : kRereadBytesMax / rows_));
     if (std::ranges::count(tables, one.table) == 0) tables.push_back(one.table);
   }
-  Result<TableRows> found = co_await read_tables(database_, options_, std::move(tables), std::move(commands));
+  Result<TableRows> found =
+      co_await read_tables(database_, options_, std::move(tables), std::move(commands));
   if (!found) {
     // The old key is no value of the column's new type.
     const bool misfits = fresh && asked->size() == 1 && found.error().type.starts_with("22");
@@ -69,7 +70,8 @@ async<Result<std::vector<ToastReader::Asked>>> ToastReader::choose(std::deque<Ch
       one.obstacle = "it was dropped";
     else if (table.hides_rows)
       one.obstacle = "row-level security can hide its rows";
-    else if (shape.key.empty() || std::ranges::any_of(shape.key, [&](size_t i) { return !one.columns[i]; }))
+    else if (shape.key.empty() ||
+             std::ranges::any_of(shape.key, [&](size_t i) { return !one.columns[i]; }))
       one.obstacle = kOtherKey;
   }
   co_return out;
@@ -96,7 +98,8 @@ sql::Command ToastReader::command_for(const Asked& asked, size_t bytes_max) {
           std::move(params)};
 }
 
-async<Result<void>> ToastReader::take(KnownTables& known, const Asked& asked, const std::vector<List>& rows) {
+async<Result<void>> ToastReader::take(KnownTables& known, const Asked& asked,
+                                      const std::vector<List>& rows) {
   Change& change = *asked.change;
   if (asked.obstacle || rows.size() > 1)
     give_up(known, change, asked.obstacle ? asked.obstacle : kOtherKey);
@@ -109,7 +112,8 @@ async<Result<void>> ToastReader::take(KnownTables& known, const Asked& asked, co
   for (size_t i = 0; i < values.size(); ++i) change.after[change.unread[i]] = std::move(values[i]);
   std::erase_if(change.unread, [&](size_t i) { return asked.columns[i] != nullptr; });
   if (!change.unread.empty())
-    give_up(known, change, "its column " + change.shape->columns[change.unread[0]].name + " is gone");
+    give_up(known, change,
+            "its column " + change.shape->columns[change.unread[0]].name + " is gone");
   co_return Result<void>();
 }
 
@@ -125,7 +129,8 @@ async<Result<void>> ToastReader::retype(const Asked& asked) {
   }
   if (!relation) co_return Result<void>();
   if (retyped_from_ != change.shape || retyped_->relation.types != relation->types) {
-    Result<ShapePtr> shape = co_await describe(database_, options_, *relation, change.shape->row_key);
+    Result<ShapePtr> shape =
+        co_await describe(database_, options_, *relation, change.shape->row_key);
     if (!shape) co_return shape.error();
     retyped_from_ = change.shape;
     retyped_ = std::move(*shape);
@@ -142,10 +147,12 @@ void ToastReader::row_is_gone(const Asked& asked) const {
   bool storable = true;
   for (const size_t i : std::exchange(change.unread, {})) {
     change.after[i] = placeholder(shape.columns[i].type);
-    if (change.after[i].is_null() && (!asked.columns[i] || asked.columns[i]->required)) storable = false;
+    if (change.after[i].is_null() && (!asked.columns[i] || asked.columns[i]->required))
+      storable = false;
   }
   if (storable || options_.skips('d')) return;
-  change.silent = change.before.empty() || exact_key(shape, change.before) == exact_key(shape, change.after);
+  change.silent =
+      change.before.empty() || exact_key(shape, change.before) == exact_key(shape, change.after);
   change.operation = 'd';
   change.after.clear();
 }
@@ -161,7 +168,8 @@ Value ToastReader::placeholder(const Type& type) const {
   const bool json = type.oid == kJson || type.oid == kJsonb;
   if (type.array) return "{}";
   if (json && options_.format == Format::row) return to_json(options_.placeholder);
-  if (json || type.oid == kText || type.oid == kVarchar || type.oid == kBytea) return options_.placeholder;
+  if (json || type.oid == kText || type.oid == kVarchar || type.oid == kBytea)
+    return options_.placeholder;
   return {};
 }
 

@@ -25,7 +25,7 @@ class ToastReader {
     Change* change;
     const Definition* table;
     std::vector<const Definition::Column*> columns;  // what has become of those of its shape
-    const char* obstacle = nullptr;  // why its row cannot be read
+    const char* obstacle = nullptr;                  // why its row cannot be read
   };
 
   async<Result<std::vector<Asked>>> choose(std::deque<Change>& changes);

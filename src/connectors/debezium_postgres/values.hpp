@@ -41,7 +41,7 @@ enum TypeOid : uint32_t {
 // Without its domains. Of an array, `oid` is the type of the elements.
 struct Type {
   uint32_t oid = kText;
-  int32_t modifier = -1;
+  int32_t modifier = -1;  // of money: its decimals under lc_monetary
   bool array = false;
 };
 
