@@ -28,8 +28,9 @@ void add_partition_drift(const Listing& now, const Listed& table, const Leaves& 
   for (const Listed* leaf : leaves) {
     if (recent.contains(leaf->rewritten_by)) rewrites[leaf->rewritten_by] = leaf;
     for (const Listed* part = leaf; part && part != &table; part = now.find(part->parent))
-      if (recent.contains(part->attached_by) && part->attached_by != leaf->created_by)
-        out.push_back("partition " + part->name + " was attached, which sends no rows");
+      if (recent.contains(part->attached_by))
+        out.push_back("partition " + part->name +
+                      " was attached, and any rows that it had are not sent");
   }
   // The stream has a truncate of the whole table.
   for (const auto& rewrite : rewrites)

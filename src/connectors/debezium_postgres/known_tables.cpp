@@ -43,6 +43,8 @@ async<Result<void>> KnownTables::review(const Survey& survey, sql::Command guard
     if (!entered) co_return entered;
   }
   survey_ = survey;
+  due_.clear();
+  std::erase_if(doubts_, [&](const auto& one) { return !survey.find(one.first); });
   co_return Result<void>();
 }
 
@@ -94,7 +96,6 @@ async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard,
   const Result<std::vector<sql::Rows>> done = co_await database_.execute_all(std::move(commands));
   if (!done) co_return done.error();
   entries_ = std::move(wanted);
-  std::erase_if(doubts_, [&](const auto& one) { return !survey.find(one.first); });
   std::erase_if(created_, [&](uint32_t id) {
     const Listed* const table = survey.look.listing->find(id);
     return !table || table->parent != 0 || survey.find(id);
@@ -105,21 +106,22 @@ async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard,
 void KnownTables::report(const Survey& survey, const Entries& stored, bool inherited,
                          XidRange recent) {
   for (const auto& [name, entry] : stored)
-    if (!survey.find(name) && !entry.stamp.ends_with("//"))
+    if (!survey.find(name) && !entry.stamp.ends_with("//") && left_.insert(name).second)
       log_.warn(
           options_.uri,
           "table " + name +
-              " has left the publication or the route, so its changes are missing until it is loaded again");
+              " has left the publication or the route, so its changes are missing; if it returns, a copy must be emptied and loaded again");
   for (const Listed* table : survey.tables) {
     const auto known = stored.find(table->name);
-    if (known == stored.end()) {
+    const bool returns = left_.erase(table->name) > 0;
+    if (known == stored.end() && !returns) {
       const bool streamed =
           created_.contains(table->id) && (was_always_published(*table) || table->parent != 0);
       if (!inherited && (!stored.empty() || survey_.look.listing) && !needs_load(*table) &&
           !streamed)
         doubt(table->name,
               "it is new to the route, and snapshotMode leaves out the rows that it has");
-    } else if (known->second.stamp != survey.stamp(*table)) {
+    } else if (returns || known->second.stamp != survey.stamp(*table)) {
       if (!options_.truncates_before_load || !needs_load(*table))
         doubt(table->name, "it was replaced, or has left the publication for a while");
     } else if (!options_.router) {  // nobody keeps a copy of an outbox
@@ -159,7 +161,13 @@ bool KnownTables::withholds(const sql::WalRelation& relation) const {
          !entries_.contains(relation.schema + "." + relation.name);
 }
 
+void KnownTables::load_begins(const std::string& table) {
+  due_.erase(table);
+  doubts_.erase(table);
+}
+
 void KnownTables::doubt(const std::string& table, const std::string& why) {
+  if (options_.truncates_before_load && due_.contains(table)) return;
   if (!doubts_[table].insert(why).second) return;
   std::string literal;
   for (const char c : table) literal.append(c == '\'' ? 2 : 1, c);

@@ -28,7 +28,8 @@ class KnownTables {
 
   // Warns that a copy of `table` can differ, once for each reason until load_begins().
   void doubt(const std::string& table, const std::string& why);
-  void load_begins(const std::string& table) { doubts_.erase(table); }
+  void load_is_due(const std::string& table) { due_.insert(table); }
+  void load_begins(const std::string& table);
   size_t doubted() const { return doubts_.size(); }
 
  private:
@@ -50,6 +51,8 @@ class KnownTables {
   Survey survey_;  // of the last review
   Entries entries_;
   std::set<uint32_t> created_;  // since the slot's position, and not entered yet
+  std::set<std::string> left_;  // names that the route has had, and has no more
+  std::set<std::string> due_;   // their loads have not begun
   std::map<std::string, std::set<std::string>> doubts_;
 };
 

@@ -50,6 +50,11 @@ WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND n.nspname NOT IN (
 constexpr const char* kInPublishedSchema =
     "n.oid IN (SELECT pnnspid FROM pg_publication_namespace WHERE pnpubid = $1::bigint::oid)";
 
+// ATTACH PARTITION alters the columns in the command that adds this row, and PARTITION OF does not.
+constexpr const char* kParents =
+    R"(SELECT inhparent, inhrelid, xmin::text::bigint, EXISTS (SELECT FROM pg_attribute AS a
+  WHERE a.attrelid = i.inhrelid AND a.attnum > 0 AND a.xmin = i.xmin AND a.cmin = i.cmin OFFSET 0) FROM pg_inherits AS i)";
+
 // A rewrite also replaces the indexes, whose rows of pg_class change for fewer other reasons.
 constexpr const char* kDetails = R"(SELECT c.oid,
   (SELECT json_agg(json_build_array(attname, xmin::text::bigint, atthasmissing) ORDER BY attnum)
@@ -117,7 +122,7 @@ async<Result<void>> list_tables(sql::Database& database, const Options& options,
   std::vector<sql::Command> commands;
   commands.push_back({kByIndex, {}});
   commands.push_back({sql::fill_arguments(kTables, {covered}), {head[4]}});
-  commands.push_back({"SELECT inhparent, inhrelid, xmin::text::bigint FROM pg_inherits", {}});
+  commands.push_back({kParents, {}});
   if (out.loads_table != 0)
     commands.push_back(
         {"SELECT split_part(stamp, '/', 1), name FROM " + options.loads_table(), {}});
@@ -131,7 +136,7 @@ async<Result<void>> list_tables(sql::Database& database, const Options& options,
     Listed& child = out.tables.at(id_in(row[1]));
     parent.children.push_back(child.id);
     if (parent.partitioned) child.parent = parent.id;
-    child.attached_by = id_in(row[2]);
+    if (is_true(row[3]) || id_in(row[2]) != child.created_by) child.attached_by = id_in(row[2]);
   }
   if (out.loads_table != 0)
     for (const List& row : found->back().rows) out.known[id_in(row[0])] = row[1].to_text();

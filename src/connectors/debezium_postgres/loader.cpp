@@ -152,6 +152,8 @@ async<Result<void>> Loader::review(const Survey& survey, sql::Command guard, boo
     shard_.log.info(options_.uri, (load.begun ? "goes on loading " : "loads ") + name);
   }
   loads_ = std::move(loads_now);
+  for (const auto& [name, load] : loads_)
+    if (!load.begun) known_.load_is_due(name);
   const auto current = chunk_ ? loads_.find(chunk_->progress.table) : loads_.end();
   if (current == loads_.end() || current->second.request != chunk_->progress.request)
     chunk_.reset();

@@ -101,7 +101,9 @@ sql::Command ToastReader::command_for(const Asked& asked, size_t bytes_max) {
 async<Result<void>> ToastReader::take(KnownTables& known, const Asked& asked,
                                       const std::vector<List>& rows) {
   Change& change = *asked.change;
-  if (asked.obstacle || rows.size() > 1)
+  // A table that takes the name of a dropped one begins with a truncate.
+  const bool forgotten = !asked.table->exists() && options_.truncates_before_load && options_.loads;
+  if ((asked.obstacle && !forgotten) || rows.size() > 1)
     give_up(known, change, asked.obstacle ? asked.obstacle : kOtherKey);
   else if (rows.empty())
     row_is_gone(asked);

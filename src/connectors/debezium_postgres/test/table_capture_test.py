@@ -178,7 +178,7 @@ class Changes(Capture):
         self.until(lambda: "changes can be missing" in stopped.log() and not stopped.ready(), "it stops")
         self.assertIn("changes can be missing", self.drom("status"))
         cure = self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0]
-        self.sql(cure.replace("DELETE", "BEGIN; DELETE").replace("; SELECT", "; COMMIT; SELECT"))
+        self.sql(cure)
         self.until(stopped.ready, "it goes on")
         self.sql("UPDATE items SET n = 2")
         self.assertEqual(self.got(1), [("u", {"id": 1}, {"id": 1, "n": 2})])
@@ -269,7 +269,7 @@ class Import(Capture):
         self.convert(b"connector.class=io.debezium.connector.mysql.MySqlConnector", 78)
 
     def test_it_names_what_it_cannot_honour_and_the_steps_for_another_plugin(self):
-        others = {"snapshot.mode": "always", "message.key.columns": "a:b", "slot.drop.on.stop": "true",
+        others = {"snapshot.mode": "custom", "message.key.columns": "a:b", "slot.drop.on.stop": "true",
                   "value.converter.schemas.enable": "true",
                   "transforms.t.type": "org.example.Mask", "producer.override.sasl.jaas.config": "s3cret"}
         _, said = self.convert(json.dumps(self.CONNECTOR | others | {"transforms": "t"}).encode(), 1)
