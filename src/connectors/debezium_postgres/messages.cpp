@@ -265,7 +265,7 @@ class Messages::Writer {
 };
 
 bool Messages::add(Change& change, WallTime now, std::vector<LogRow>& out) {
-  if (!change.shape) return true;
+  if (!change.shape || change.silent) return true;
   for (const std::string& warning : change.shape->records->take_warnings())
     if (warned_.insert(warning).second) log_.warn(options_.uri, warning);
   const size_t first = out.size();

@@ -33,6 +33,7 @@ struct Change {
   // What a checkpoint stores once this change is delivered.
   outbox::StreamPlace place{};
   std::shared_ptr<const Progress> progress{};
+  bool silent = false;  // it gives no message
 };
 
 struct Content;

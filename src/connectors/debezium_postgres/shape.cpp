@@ -4,9 +4,9 @@
 #include <map>
 
 #include "base/text.hpp"
-#include "connectors/debezium_postgres/catalog.hpp"
 #include "connectors/debezium_postgres/records/table.hpp"
 #include "sql/column.hpp"
+#include "sql/dialect/syntax.hpp"
 
 namespace drom::capture {
 namespace {
@@ -60,16 +60,16 @@ std::string topic_of(std::string name) {
 }  // namespace
 
 async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
-                                 sql::WalRelation relation) {
+                                 sql::WalRelation relation, RowKey key) {
   std::vector<sql::Command> commands;
   const auto text_of = [](unsigned oid) { return std::to_string(oid); };
   commands.push_back({kTypes, {"{" + separated(relation.types, ",", text_of) + "}"}});
   const bool has_schemas = options.records->has_schemas();
   if (has_schemas) {
-    commands.push_back(text_settings());
+    commands.push_back({sql::fill(std::string(sql::kWalTextSettings), {{"local", "true"}}), {}});
     commands.push_back({kColumnFacts, {int64_t{relation.id}}});
   }
-  commands.push_back(key_command(relation));
+  commands.push_back({"SELECT current_database()::text, scale(0::money::numeric)", {}});
   const Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));
   if (!found) co_return found.error();
   std::map<int64_t, Type> types;
@@ -90,15 +90,18 @@ async<Result<ShapePtr>> describe(sql::Database& database, const Options& options
     const std::string& name = relation.columns[i];
     Type type = types[relation.types[i]];
     type.modifier = std::max(type.modifier, relation.modifiers[i]);
+    if (type.oid == kMoney) type.modifier = static_cast<int32_t>(sql::integer(facts[1]));
     shape->columns.push_back(
         {name, relation.types[i], type, options.columns.passes(shape->name + "." + name)});
   }
-  choose_key(relation, facts, *shape);
+  shape->key = key.columns;
+  shape->row_key = std::move(key);
+  shape->relation = relation;
   const sql::Rows none;
   std::vector<ColumnFacts> columns;
   for (const Shape::Column& column : shape->columns)
     columns.push_back(facts_of(column, found->front(), has_schemas ? (*found)[2] : none));
-  shape->records = std::make_shared<TableRecords>(options, *shape, relation, columns);
+  shape->records = std::make_shared<TableRecords>(options, *shape, columns);
   co_return ShapePtr(std::move(shape));
 }
 

@@ -43,6 +43,12 @@ Receipt receipt_of(Exchange&& exchange) {
   return Receipt{std::move(exchange), outcome};
 }
 
+// Its source has fixed an empty order: it wants all exchanges in the order of their polls, and repeats
+// those that have overtaken a failed one of their key.
+bool is_ordered_by_source(const Exchange& exchange) {
+  return !exchange.key.empty() && exchange.ordered_by().empty();
+}
+
 }  // namespace
 
 RouteLoop::RouteLoop(LoopServices services, RouteRunner& runner, std::unique_ptr<Consumer> consumer,
@@ -72,6 +78,7 @@ async<> RouteLoop::run() {
   const bool pipelined = window > 1 && runner_.pipelines() && !runner_.batchwise();
   const size_t concurrency = traits_.in_flight_max;
   together_ = runner_.runs_together(traits_);
+  overlaps_keys_ = pipelined && runner_.keeps_send_order();
   const auto waits = [this](SteadyTime now) {
     return progress_.waits(runner_.counters().trouble, held_ && held_->size() > 0, now);
   };
@@ -172,9 +179,7 @@ void RouteLoop::prepare(Batch& batch) {
   for (Exchange& exchange : batch) {
     if (window_.pipelined()) bytes += exchange.message.body.raw().size();
     exchange.serial = ++s_.serial;
-    // A source that has fixed an empty order for a key keeps that order itself.
-    if (traits_.keyed && (exchange.key.empty() || !exchange.ordered_by().empty()))
-      exchange.fix_order();
+    if (traits_.keyed && !(overlaps_keys_ && is_ordered_by_source(exchange))) exchange.fix_order();
     if (exchange.created == WallTime()) exchange.created = now;
     if (destinations_) attach(exchange, destinations_);
   }
@@ -228,13 +233,15 @@ async<> RouteLoop::poll_until_stopped() {
     note_success();
     if (polled->empty()) continue;
     Batch batch = std::move(*polled);
+    const bool one_at_a_time =
+        in_turn || (traits_.overtakes && !overlaps_keys_ && is_ordered_by_source(batch.front()));
     prepare(batch);
     const bool in_only = batch.front().pattern == ExchangePattern::in_only;
     const bool shared = in_only && shares_transactions();
     if (transactions) transactions->begin(batch, shared);
     if (shared || (together_ && !sends_in_transactions())) {
       co_await run_together(std::move(batch));
-    } else if (in_turn) {
+    } else if (one_at_a_time) {
       co_await run_in_turn(std::move(batch));
     } else {
       for (size_t groups = window_.enqueue(std::move(batch)); groups > 0; --groups) wake_worker();
@@ -404,9 +411,7 @@ async<> RouteLoop::run_next_late() {
 async<> RouteLoop::run_next_recovery() {
   RouteRunner::FailedSend failed = std::move(to_recover_.front());
   to_recover_.pop_front();
-  const bool retried = failed.exchange.failed();
   co_await runner_.recover(failed);
-  if (retried) attach(failed.exchange, std::make_shared<RetriedSend>());
   finish(std::move(failed.exchange), outcome_of(failed.exchange));
 }
 

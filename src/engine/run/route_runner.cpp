@@ -52,6 +52,19 @@ bool RouteRunner::runs_together(const ConsumerTraits& source) const {
   return !apart;
 }
 
+bool RouteRunner::keeps_send_order() const {
+  const RouteGraph& graph = RouteGraph::of(context_);
+  const auto route = graph.routes().find(id_);
+  if (!pipelines() || waits_for_scripts_ || (policy_ && policy_->waits()) ||
+      route == graph.routes().end())
+    return false;
+  for (size_t i = route->second.body; i < route->second.calls.end; ++i)
+    if (const Producer* const target = graph.calls()[i].producer;
+        target && interface_of<const KeepsSendOrder>(*target))
+      return true;
+  return false;
+}
+
 async<> RouteRunner::leave(Batch& batch, Scope& scope) {
   for (Exchange& exchange : batch)
     for (OnCompletion* const completion : completions_) co_await completion->leave(exchange, scope);

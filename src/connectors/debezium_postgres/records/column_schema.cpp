@@ -182,6 +182,9 @@ Part column_part(const Type& type, const ColumnFacts& facts, const Encoding& enc
   out.optional = !facts.required;
   if (out.type != "struct") out.fallback = default_text(type, facts);
   if (facts.required) out.if_null = out.fallback.is_null() ? zero_text(type) : out.fallback;
+  // This one has no digits after the second.
+  if (facts.required && out.fallback.is_null() && type.oid == kTimestamptz && !type.array)
+    out.if_null = "1970-01-01T00:00:00Z";
   return out;
 }
 

@@ -83,7 +83,7 @@ class Unwrap {
     if (!is_envelope(draft.value)) return {};
     const Part envelope = std::exchange(draft.value, {});
     const Part& after = *envelope.find("after");
-    const Part& row = after.is_null() ? *envelope.find("before") : after;
+    Part row = after.is_null() ? *envelope.find("before") : after;
     draft.dropped = row.is_null() || (after.is_null() && deletes_ == Deletes::drop);
     if (draft.dropped) return {};
     add_all(headers_, envelope, draft.headers);
@@ -98,6 +98,7 @@ class Unwrap {
       add_all(fields_, envelope, draft.value.fields);
     }
     drop_fields(draft);
+    if (!after.is_null() && deletes_ == Deletes::rewrite && defaults_) take_defaults(row);
     return route(row, draft);
   }
 
@@ -132,7 +133,7 @@ class Unwrap {
     if (!found) return missing_field(routed_by_);
     const Value& text = (found->from == Part::From::after ? draft.content.after
                                                           : draft.content.before)[found->column];
-    const std::string_view topic = (text.is_null() ? found->fallback : text).raw();
+    const std::string_view topic = (text.is_null() ? found->if_null : text).raw();
     if (!trim(topic).empty()) draft.topic = topic;
     return {};
   }

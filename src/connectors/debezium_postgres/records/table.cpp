@@ -43,13 +43,14 @@ Result<RecordPlan> make_plan(const Options& options, Draft draft) {
 }
 
 TableRecords::TableRecords(const Options& options, const Shape& shape,
-                           const sql::WalRelation& relation, const std::vector<ColumnFacts>& facts)
+                           const std::vector<ColumnFacts>& facts)
     : options_(options), settings_(*options.records), shape_(shape) {
-  choose_message_key(relation);
+  choose_message_key();
   for (size_t i = 0; i < facts.size(); ++i) add_column(i, facts[i]);
 }
 
-void TableRecords::choose_message_key(const sql::WalRelation& relation) {
+void TableRecords::choose_message_key() {
+  const sql::WalRelation& relation = shape_.relation;
   for (const NameFilter::Pattern& pattern : settings_.key_columns)
     for (size_t i = 0; i < shape_.columns.size(); ++i) {
       const std::string name = shape_.name + "." + shape_.columns[i].name;

@@ -26,8 +26,7 @@ inline const char* other_key_header(char operation) {
 class TableRecords {
  public:
   // `shape` owns this. `facts` has an entry for each column.
-  TableRecords(const Options& options, const Shape& shape, const sql::WalRelation& relation,
-               const std::vector<ColumnFacts>& facts);
+  TableRecords(const Options& options, const Shape& shape, const std::vector<ColumnFacts>& facts);
 
   const std::vector<size_t>& key() const { return key_; }  // the columns in the key of a message
   bool has_masks() const { return !masks_.empty(); }
@@ -40,7 +39,7 @@ class TableRecords {
   Result<RecordPlan*> plan_event(const std::string& topic, bool has_body, const Content& content);
 
  private:
-  void choose_message_key(const sql::WalRelation& relation);
+  void choose_message_key();
   void add_column(size_t i, const ColumnFacts& facts);
   void add_mask(size_t i, Part& part);
   bool lacks_value(size_t i, const Content& content) const;
