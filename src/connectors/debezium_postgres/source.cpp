@@ -211,7 +211,7 @@ class CaptureSource final : public outbox::LogSource {
   async<Result<void>> step(size_t max, logs::Rows& out) {
     Result<void> done;
     if (changes_->take_news() || shard_.clock.steady() >= survey_at_) done = co_await survey();
-    if (!done || (options_.streams && !stream_)) co_return done;
+    if (!done) co_return done;
     if (max == 0 || reader_.phase() == SlotReader::Phase::covering ||
         unsettled_bytes_ >= kUnsettledBytesMax) {
       co_await rest(kWait);
@@ -299,8 +299,7 @@ class CaptureSource final : public outbox::LogSource {
         co_await outbox::slot_state(database_, options_.slot);
     if (!slot) co_return slot.error();
     if (options_.streams) slot_ = *slot;
-    if (stream_ && (!slot_ || slot_->active_pid == 0))
-      broken(Error(ErrorKind::not_connected, "the server has ended the replication stream"));
+    if (!slot_ || slot_->active_pid == 0) reader_.sender_ended();
     survey_at_ = shard_.clock.steady() + options_.survey_every;
     co_return Result<void>();
   }
@@ -329,6 +328,7 @@ class CaptureSource final : public outbox::LogSource {
         reader_.read_failed(stream_error(options_, events.error()), shard_.clock.steady());
         co_return Result<void>();
       }
+      if (events->empty()) reader_.read_nothing();
       gathers_ = events->size() >= outbox::kBacklogRows && events->size() < kEventsMax &&
                  changes_->time() < events->back().sent - outbox::kBacklogAge;
       changes_->add(std::move(*events));

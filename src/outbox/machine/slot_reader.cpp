@@ -58,6 +58,7 @@ const char* SlotReader::must_close() const {
   if (phase() == Phase::closed) return nullptr;
   // A stopping server refuses the session for a checkpoint, and waits for it or the stream's end.
   if (failed_leases_ >= 2) return "the server accepts no new session";
+  if (stream_.sender == Sender::drained) return "the server has ended the replication stream";
   if (is_given_up()) return "the slot is made anew";
   if (phase() == Phase::streaming && term_.omits_rows)
     return "the slot is older than its publication's last change, and can miss rows";
@@ -113,6 +114,7 @@ Result<void> SlotReader::opened(const std::optional<SlotState>& slot) {
   if (!slot || slot->confirmed > stream_.confirmed)
     return Error(ErrorKind::transient, "the slot has changed while its stream was opened");
   stream_.phase = stream_.covered && !can_poll() ? Phase::streaming : Phase::covering;
+  stream_.sender = Sender::runs;
   term_.reported = term_.repeated;
   return {};
 }

@@ -137,6 +137,11 @@ class SlotReader {
   // After both, the stream is closed.
   void failed(const Error& error, SteadyTime now);
   void read_failed(const Error& error, SteadyTime now);
+  // The server shows no reader of the slot. The stream is still read to its end, which has the cause.
+  void sender_ended() { stream_.sender = Sender::ended; }
+  void read_nothing() {
+    if (stream_.sender == Sender::ended) stream_.sender = Sender::drained;
+  }
 
   // The stream has brought all up to the event `nth` of the commit at `lsn`.
   void reached(uint64_t lsn, uint64_t nth);
@@ -167,9 +172,11 @@ class SlotReader {
     bool polls = false;
     bool omits_rows = false;  // until the tables have been read
   };
+  enum class Sender : uint8_t { runs, ended, drained };
   // What holds for one stream, from its plan on.
   struct Stream {
     Phase phase = Phase::closed;
+    Sender sender = Sender::runs;
     uint64_t confirmed = 0;
     bool covered = false;
     bool fresh_batch = false;              // the batch that is being read began after the stream

@@ -275,6 +275,10 @@ class World {
   }
 
   void read() {
+    if (!connected_ && ends_unseen_) {
+      reader_.sender_ended();
+      return reader_.read_nothing();
+    }
     if (!connected_) return reader_.read_failed(Error(ErrorKind::not_connected, "cut"), now_);
     if (!can_poll() && server_.load_requested && !std::exchange(loaded_, true))
       for (const Commit& one : server_.commits) unsent_.push_back(one.id);
@@ -346,8 +350,9 @@ class World {
   Dice dice_;
   Bug bug_;
   OnGap on_gap_;
-  bool harmless_;   // no fault makes a gap
-  bool old_marks_;  // without a history, as 0.3.0 writes them
+  bool harmless_;                        // no fault makes a gap
+  bool old_marks_;                       // without a history, as 0.3.0 writes them
+  bool ends_unseen_ = dice_.chance(30);  // the end of a stream does not reach its reader
   bool calm_ = false;
   SteadyTime now_{};
   Server server_, backup_;
