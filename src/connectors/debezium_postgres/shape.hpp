@@ -5,17 +5,19 @@
 #include <string>
 #include <vector>
 
+#include "connectors/debezium_postgres/key.hpp"
 #include "connectors/debezium_postgres/values.hpp"
 #include "drom/sql/database.hpp"
 #include "sql/replication.hpp"
 
 namespace drom::capture {
 
+class TableRecords;
+
 // The columns of a table at one time, in the order of its rows in the stream or in a load.
 struct Shape {
   struct Column {
     std::string name;
-    std::string json_name;  // with quotes and colon
     uint32_t declared = 0;  // the oid of its type
     Type type;
     bool shown = true;
@@ -24,13 +26,15 @@ struct Shape {
   std::string database, schema, table;
   std::string name;  // SCHEMA.TABLE
   std::string topic;
-  std::string source_json;  // the members name, db, schema and table
+  std::shared_ptr<TableRecords> records;
   std::vector<Column> columns;
   std::vector<size_t> key;
+  RowKey row_key;             // with the same columns
+  sql::WalRelation relation;  // of which this was made
 };
 using ShapePtr = std::shared_ptr<const Shape>;
 
 async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
-                                 sql::WalRelation relation);
+                                 sql::WalRelation relation, RowKey key);
 
 }  // namespace drom::capture

@@ -109,6 +109,7 @@ class RouteLoop {
   ConsumerTraits traits_;
   SourceProgress progress_{*consumer_};
   std::shared_ptr<void> watched_;  // by the rule for stalls, while it runs
+  bool overlaps_keys_ = false;     // if the source asks for it
   bool together_ = false;          // a poll runs as one batch
   bool stopping_ = false;
   bool done_ = false;
