@@ -22,8 +22,8 @@ struct Progress {
 };
 
 struct Change {
-  ShapePtr shape;                // null: it only carries `place` and `progress`
-  char operation = 0;            // c, u, d, t, or r for a row of a load
+  ShapePtr shape;                // null: a heartbeat, or it only carries `place` and `progress`
+  char operation = 0;            // c, u, d, t, r for a row of a load, or h for a heartbeat
   List before{}, after{};        // texts and nulls; empty if there is no such row
   std::vector<size_t> unread{};  // the columns of `after` whose TOAST values are missing
   std::string id{};
@@ -53,6 +53,7 @@ class Messages {
 
  private:
   class Writer;
+  bool add_heartbeat(WallTime now, std::vector<LogRow>& out);
   // Sets the body and adds the key and the headers. False as for add().
   bool write(RecordPlan& plan, const Content& content, Object& headers, Value& body);
   std::optional<Value> write(Form& form, const Converter& converter, const Content& content,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.hpp"
+#include "base/to_number.hpp"
 #include "connectors/debezium_postgres/records/transforms.hpp"
 
 namespace drom::capture {
@@ -22,6 +23,12 @@ RecordSettings records_of(std::map<std::string, std::string> settings,
     out.field_names =
         static_cast<Adjustment>(in.choice("field.name.adjustment.mode", adjustment_modes()));
   out.delimiter = in.text("topic.delimiter", ".");
+  uint32_t heartbeat_ms = 0;
+  if (!to_number(in.text("heartbeat.interval.ms", "0"), heartbeat_ms))
+    in.refuse("heartbeat.interval.ms", "it is no number", "write milliseconds, or 0 for none");
+  out.heartbeat_every = milliseconds(heartbeat_ms);
+  out.heartbeat_prefix = in.text("topic.heartbeat.prefix", "__debezium-heartbeat");
+  out.heartbeat_topic = in.text("topic.heartbeat.name");
   for (const std::string& name : in.names())
     in.refuse(name, "not supported",
               name.starts_with("transforms.")
@@ -53,7 +60,7 @@ bool is_record_setting(std::string_view name) {
   constexpr std::string_view kRoots[] = {
       "key.converter",        "value.converter", "header.converter", "transforms",
       "predicates",           "column.mask",     "column.truncate",  "field.name.adjustment.mode",
-      "sanitize.field.names", "topic.delimiter"};
+      "sanitize.field.names", "topic.delimiter", "topic.heartbeat",  "heartbeat.interval.ms"};
   return std::ranges::any_of(kRoots, [name](std::string_view root) {
     return name == root || (name.starts_with(root) && name[root.size()] == '.');
   });
@@ -75,8 +82,8 @@ Result<RecordSettings> read_record_settings(const Config& config, BuildContext& 
     problems.front().what.insert(0, kRecordPrefix);
     return problems.front();
   }
-  if (out.converts() && config.text("format") == "row")
-    return Error(ErrorKind::config, "format=row has no converters or transforms",
+  if ((out.converts() || out.heartbeat_every.count() > 0) && config.text("format") == "row")
+    return Error(ErrorKind::config, "format=row has no converters, transforms or heartbeats",
                  "add format=envelope");
   const std::vector<std::string> modes = adjustment_modes();
   out.schema_names = static_cast<Adjustment>(

@@ -32,6 +32,9 @@ struct RecordSettings {
   Adjustment schema_names = Adjustment::none, field_names = Adjustment::none;
   bool includes_unknown = false;
   std::string delimiter;
+
+  milliseconds heartbeat_every{};                 // 0: never
+  std::string heartbeat_prefix, heartbeat_topic;  // the latter can be empty
 };
 
 bool is_record_setting(std::string_view name);

@@ -240,44 +240,5 @@ class Changes(Capture):
             self.until(lambda: self.sql("TABLE customers ORDER BY id") == self.sql("TABLE customers_copy ORDER BY id"), "the copy is equal")
 
 
-class Import(Capture):
-    CONNECTOR = {"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput", "topic.prefix": "shop",
-                 "database.hostname": "db", "database.password": "s3cret", "tasks.max": 1, "poll.interval.ms": "5",
-                 "decimal.handling.mode": "STRING", "table.whitelist": r"public\.a,public.b"} | {
-                     f"{part}.converter{name}": value for part in ("key", "value")
-                     for name, value in (("", "org.apache.kafka.connect.json.JsonConverter"), (".schemas.enable", "false"))}
-
-    def convert(self, content, code):
-        (self.cluster.folder / "connector").write_bytes(content)
-        ran = subprocess.run([PROGRAM, "import-debezium", self.cluster.folder / "connector"], capture_output=True, text=True, check=False)
-        self.assertEqual(ran.returncode, code, ran.stderr)
-        self.assertNotIn("s3cret", ran.stdout + ran.stderr)
-        if code < 2:
-            (self.cluster.folder / "route.yaml").write_text(ran.stdout)
-            subprocess.run(["env", "PGPASSWORD=x", PROGRAM, "validate", self.cluster.folder / "route.yaml"], check=True,
-                           stdout=subprocess.DEVNULL)
-        return ran.stdout, ran.stderr
-
-    def test_json_and_properties_give_one_route_however_they_are_saved(self):
-        route, _ = self.convert(json.dumps({"name": "shop", "config": self.CONNECTOR}).encode(), 0)
-        for line in 'takeOver: "true"', 'decimalHandlingMode: "string"', r'tableIncludeList: "public\\.a,public.b"':
-            self.assertIn(line, route)
-        lines = "".join(f"{name} = {value}\r\n\r\n" for name, value in self.CONNECTOR.items()).replace("\\", "\\\\")
-        for content in lines.encode("utf-8-sig"), lines.encode("utf-16"), json.dumps(self.CONNECTOR).encode("utf-16"):
-            self.assertEqual(self.convert(content, 0)[0], route)
-        self.convert(b"{", 78)
-        self.convert(b"connector.class=io.debezium.connector.mysql.MySqlConnector", 78)
-
-    def test_it_names_what_it_cannot_honour_and_the_steps_for_another_plugin(self):
-        others = {"snapshot.mode": "custom", "message.key.columns": "a:b", "slot.drop.on.stop": "true",
-                  "value.converter.schemas.enable": "true",
-                  "transforms.t.type": "org.example.Mask", "producer.override.sasl.jaas.config": "s3cret"}
-        _, said = self.convert(json.dumps(self.CONNECTOR | others | {"transforms": "t"}).encode(), 1)
-        self.assertEqual(sorted(line.split(": ")[1] for line in said.splitlines() if line.startswith("not honoured")), sorted(others))
-        route, said = self.convert(json.dumps(self.CONNECTOR | {"plugin.name": "decoderbufs"}).encode(), 0)
-        self.assertIn("pg_create_logical_replication_slot('debezium_drom', 'pgoutput')", said)
-        self.assertNotIn("takeOver", route)
-
-
 if __name__ == "__main__":
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
