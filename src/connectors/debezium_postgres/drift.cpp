@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <map>
 
+#include "base/text.hpp"
 #include "connectors/debezium_postgres/definition.hpp"
+#include "sql/column.hpp"
 
 namespace drom::capture {
 namespace {
+
+constexpr size_t kNotedMax = 100;
 
 using Leaves = std::vector<const Listed*>;
 
@@ -41,7 +45,55 @@ void add_partition_drift(const Listing& now, const Listed& table, const Leaves& 
       out.push_back("partition " + rewrite.second->name + " was truncated or rewritten alone");
 }
 
+// Of the tables that `detached` can have been a part of, the names tell the likeliest.
+bool is_likeliest_root(const Listing& now, const Listed& detached, const Listed& root) {
+  const auto rank = [&](const Listed& one) {
+    return std::pair(detached.table.starts_with(one.table), detached.schema == one.schema);
+  };
+  return std::ranges::none_of(now.tables, [&](const auto& other) {
+    return other.second.parent == 0 && detached_by(detached, other.second) != 0 &&
+           rank(other.second) > rank(root);
+  });
+}
+
 }  // namespace
+
+LookNote LookNote::parse(std::string_view text) {
+  LookNote out;
+  for (std::string_view entry : fields_of(text, ' ')) {
+    const std::string_view kind = take_field(entry, ':');
+    const auto next = [&] {
+      return static_cast<uint32_t>(sql::integer(Value(take_field(entry, ':'))));
+    };
+    const uint32_t id = next();
+    if (kind == "look") {
+      out.loads_table = id;
+      out.xid = next();
+    }
+    if (kind == "p") out.partitions[id] = {next(), next()};
+    if (kind == "c") out.created.insert(id);
+    if (kind == "d") out.doubted.insert(id);
+  }
+  return out;
+}
+
+std::string LookNote::text() const {
+  std::string out = "look:" + std::to_string(loads_table) + ":" + std::to_string(xid);
+  for (const auto& [id, one] : partitions)
+    out += " p:" + std::to_string(id) + ":" + std::to_string(one.count) + ":" +
+           std::to_string(one.last);
+  for (const auto& [kind, ids] : {std::pair(" c:", &created), std::pair(" d:", &doubted)})
+    for (size_t count = 0; const uint32_t id : *ids)
+      if (++count <= kNotedMax) out += kind + std::to_string(id);
+  return out;
+}
+
+void LookNote::add_partitions(const Listing& listing, const Listed& table) {
+  if (!table.partitioned || partitions.size() == kNotedMax) return;
+  Partitions& noted = partitions[table.id];
+  for (const Listed* leaf : listing.leaves(table))
+    noted = {noted.count + 1, std::max(noted.last, leaf->id)};
+}
 
 bool resembles(const Listed& table, const Listed& other) {
   return table.table.starts_with(other.table) ||
@@ -56,8 +108,8 @@ uint32_t detached_by(const Listed& table, const Listed& root) {
   return table.columns.front().altered_by;
 }
 
-std::vector<std::string> find_drift(const Listing* before, const Listing& now, const Listed& table,
-                                    XidRange recent) {
+std::vector<std::string> find_drift(const Listing* before, const LookNote& note, const Listing& now,
+                                    const Listed& table, XidRange recent) {
   std::vector<std::string> out;
   const Listed* const earlier = before ? before->find(table.id) : nullptr;
   if (earlier ? earlier->key != table.key : recent.contains(table.keyed_by))
@@ -70,12 +122,19 @@ std::vector<std::string> find_drift(const Listing* before, const Listing& now, c
   if (earlier)
     for (const Listed* leaf : before->leaves(*earlier)) gone[leaf->id] = leaf->name;
   for (const uint32_t id : now.detached)
-    if (const Listed* other = now.find(id);
-        other && !(before && before->find(id)) && recent.contains(detached_by(*other, table)))
+    if (const Listed* other = now.find(id); other && !(before && before->find(id)) &&
+                                            recent.contains(detached_by(*other, table)) &&
+                                            is_likeliest_root(now, *other, table))
       gone[id] = other->name;
   for (const Listed* leaf : leaves) gone.erase(leaf->id);
   for (const auto& [id, name] : gone)
     out.push_back("partition " + name + " was detached or dropped, which sends no deletes");
+  const auto noted = note.partitions.find(table.id);
+  if (!before && gone.empty() && noted != note.partitions.end() &&
+      std::ranges::count_if(leaves, [&](const Listed* leaf) {
+        return leaf->id <= noted->second.last;
+      }) < noted->second.count)
+    out.emplace_back("a partition was dropped, which sends no deletes");
   return out;
 }
 

@@ -28,13 +28,9 @@ async<Result<void>> KnownTables::review(const Survey& survey, sql::Command guard
     changed = sql::integer(count->rows.at(0).at(0)) != std::ssize(entries_);
   }
   if (changed) {
-    XidRange recent{
-        look.slot_xid,
-        static_cast<uint32_t>(outbox::SnapshotFilter(look.snapshot).xmax()) + kXidsDuringLookMax};
-    if (survey_.look.listing)
-      recent.from = static_cast<uint32_t>(outbox::SnapshotFilter(survey_.look.snapshot).xmin());
-    if (const Listed* own = look.listing->find(look.listing->loads_table))
-      recent = recent.after(own->created_by);
+    if (note_.loads_table != look.listing->loads_table) note_ = {};
+    const XidRange recent = since_last_look(look);
+    created_.insert(note_.created.begin(), note_.created.end());
     for (const auto& [id, table] : look.listing->tables)
       if (recent.contains(table.created_by) &&
           !(survey_.look.listing && survey_.look.listing->find(id)))
@@ -42,13 +38,43 @@ async<Result<void>> KnownTables::review(const Survey& survey, sql::Command guard
     const Result<void> entered = co_await enter(survey, std::move(guard), inherited, recent);
     if (!entered) co_return entered;
   }
-  survey_ = survey;
-  due_.clear();
-  std::erase_if(doubts_, [&](const auto& one) { return !survey.find(one.first); });
+  remember(survey);
   co_return Result<void>();
 }
 
-// The rows of a table that was created behind the slot's position are changes, and no old data.
+// The checkpoints of release 0.3.0 have no note.
+XidRange KnownTables::since_last_look(const Look& look) const {
+  XidRange out{note_.xid, static_cast<uint32_t>(outbox::SnapshotFilter(look.snapshot).xmax()) +
+                              kXidsDuringLookMax};
+  if (out.from == 0 || !is_before(out.from, out.to)) out.from = look.slot_xid;
+  const Listed* const own = look.listing->find(look.listing->loads_table);
+  return own ? out.after(own->created_by) : out;
+}
+
+void KnownTables::remember(const Survey& survey) {
+  const Listing& listing = *survey.look.listing;
+  for (const uint32_t id : note_.doubted)
+    if (const Listed* table = survey.find(id); table && !doubts_.contains(table->name))
+      doubt(table->name, "it was not loaded after an earlier warning");
+  survey_ = survey;
+  due_.clear();
+  std::erase_if(doubts_, [&](const auto& one) { return !survey.find(one.first); });
+  note_ = {};
+  note_.loads_table = listing.loads_table;
+  note_.xid = static_cast<uint32_t>(outbox::SnapshotFilter(survey.look.snapshot).xmin());
+  for (const Listed* table : survey.tables) note_.add_partitions(listing, *table);
+  for (const uint32_t id : created_)
+    if (const Listed* table = listing.find(id); table && table->captured) note_.created.insert(id);
+}
+
+std::string KnownTables::note() const {
+  LookNote out = note_;
+  for (const auto& [name, reasons] : doubts_)
+    if (const Listed* table = survey_.find(name)) out.doubted.insert(table->id);
+  return out.text();
+}
+
+// The rows of a table that was created while the route existed are changes, and no old data.
 // The stream lacks those from before the table was published.
 bool KnownTables::needs_load(const Listed& table) const {
   return options_.loads || (created_.contains(table.id) && !was_always_published(table) &&
@@ -117,16 +143,16 @@ void KnownTables::report(const Survey& survey, const Entries& stored, bool inher
     if (known == stored.end() && !returns) {
       const bool streamed =
           created_.contains(table->id) && (was_always_published(*table) || table->parent != 0);
-      if (!inherited && (!stored.empty() || survey_.look.listing) && !needs_load(*table) &&
-          !streamed)
+      if (!inherited && (!stored.empty() || note_.xid != 0) && !needs_load(*table) && !streamed)
         doubt(table->name,
               "it is new to the route, and snapshotMode leaves out the rows that it has");
     } else if (returns || known->second.stamp != survey.stamp(*table)) {
       if (!options_.truncates_before_load || !needs_load(*table))
         doubt(table->name, "it was replaced, or has left the publication for a while");
     } else if (!options_.router) {  // nobody keeps a copy of an outbox
-      for (const std::string& why : find_drift(survey_.look.listing.get(), *survey.look.listing,
-                                               *table, recent.after(table->published_by)))
+      for (const std::string& why :
+           find_drift(survey_.look.listing.get(), note_, *survey.look.listing, *table,
+                      recent.after(table->published_by)))
         doubt(table->name, why);
     }
   }

@@ -17,6 +17,10 @@ class KnownTables {
   KnownTables(sql::Database& database, Log& log, const Options& options)
       : database_(database), log_(log), options_(options) {}
 
+  // What a checkpoint stores, and what a later reader resumes with before its first review.
+  std::string note() const;
+  void resume(std::string_view note) { note_ = LookNote::parse(note); }
+
   // `guard` fences the writes. `inherited`: another reader has loaded the new tables.
   async<Result<void>> review(const Survey& survey, sql::Command guard, bool inherited);
 
@@ -42,6 +46,8 @@ class KnownTables {
 
   async<Result<void>> enter(const Survey& survey, sql::Command guard, bool inherited,
                             XidRange recent);
+  XidRange since_last_look(const Look& look) const;
+  void remember(const Survey& survey);
   bool needs_load(const Listed& table) const;
   void report(const Survey& survey, const Entries& stored, bool inherited, XidRange recent);
 
@@ -49,8 +55,9 @@ class KnownTables {
   Log& log_;
   const Options& options_;
   Survey survey_;  // of the last review
+  LookNote note_;
   Entries entries_;
-  std::set<uint32_t> created_;  // since the slot's position, and not entered yet
+  std::set<uint32_t> created_;  // while the route existed, and not entered yet
   std::set<std::string> left_;  // names that the route has had, and has no more
   std::set<std::string> due_;   // their loads have not begun
   std::map<std::string, std::set<std::string>> doubts_;

@@ -112,6 +112,7 @@ class CaptureSource final : public outbox::LogSource {
       mark.system = history_;
       mark.last_id = one.time.time_since_epoch() / milliseconds(1);
     }
+    if (loader_ && generation_ == checkpoints_.generation()) mark.s2 = loader_->known().note();
     for (Hold& hold : trip.holds) prepare_to_hold(hold.columns);
     trip.read = 0;
     sql::Rows unused;
@@ -198,6 +199,7 @@ class CaptureSource final : public outbox::LogSource {
     failures_ = {};
     reader_.begin(shard_.clock.steady());
     loader_.emplace(shard_, database_, options_);
+    if (stored_) loader_->known().resume(stored_->s2);
     start_at(stored_ ? stored_->place : outbox::StreamPlace());
   }
 
@@ -430,7 +432,7 @@ class CaptureSource final : public outbox::LogSource {
   outbox::LogOptions log_options_;
   outbox::LogStatements statements_ =
       outbox::make_stream_statements(options_.table, options_.marks());
-  // Its marks have the slot as `s1`, and the time of their place as `last_id`.
+  // Its marks have the slot as `s1`, a LookNote as `s2`, and the time of their place as `last_id`.
   Checkpoints checkpoints_{database_, shard_.log, log_options_, statements_};
   std::unique_ptr<Alarm> alarm_ = shard_.clock.make_alarm();
   std::optional<Checkpoints::Mark> stored_;

@@ -1,0 +1,162 @@
+"""`debezium-postgres:` beside migrations, locks and policies. Arguments: the program `drom`, and tests."""
+import sys
+import unittest
+
+from capture import RECORD, Capture, large
+from rig import until
+
+ITEMS = "CREATE TABLE items (id integer PRIMARY KEY, n integer)"
+SLOW_DELETES = 'filter: { simple: "${body} == null", steps: [delay: { constant: 200 }] }, ' + RECORD
+PARTS = """CREATE TABLE parts (id integer PRIMARY KEY, n integer, body text) PARTITION BY LIST (id);
+    CREATE TABLE first PARTITION OF parts FOR VALUES IN (1); CREATE TABLE second PARTITION OF parts DEFAULT"""
+
+
+class Migrations(Capture):
+    def says(self, *texts):
+        for text in texts:
+            self.until(lambda text=text: text in self.engine.log(), f"the log has '{text}'")
+
+    def bodies(self, count):
+        return sorted((body for _, _, body in self.got(count) if body), key=lambda body: body["id"])
+
+    def stop_after_loads(self):
+        self.until(lambda: self.cluster.count("drom_capture_shop_mark") and not self.cluster.count(
+            "drom_capture_shop_tables WHERE begun IS DISTINCT FROM requested OR position > ''"), "the loads are stored")
+        self.engine.stop()
+
+
+class Quick(Migrations):
+    def test_a_locked_table_holds_up_no_look_and_no_other_table(self):
+        self.sql(f"{PARTS}; INSERT INTO parts VALUES (1); CREATE TABLE locked (id integer PRIMARY KEY); INSERT INTO locked VALUES (2)")
+        self.start("public.parts", snapshotMode="no_data").stop()
+        migration = self.session("BEGIN; LOCK second, locked")
+        self.sql(f"{ITEMS}; INSERT INTO items VALUES (3); UPDATE drom_capture_shop_tables SET requested = now()")
+        self.start("public.(parts|locked|items)")
+        self.assertEqual(self.bodies(1), [{"id": 3, "n": None}])
+        self.says("public.parts cannot be loaded", "public.locked is not published yet")
+        self.assertIn("captures 2 published tables", self.drom("doctor"))
+        self.assertIn("done", migration.communicate("LOCK first, parts; SELECT 'done'; COMMIT")[0])
+        self.assertEqual([body["id"] for body in self.bodies(2)], [1, 2])
+
+    def test_an_excluded_column_stays_hidden_when_its_rows_get_another_name(self):
+        self.sql(f"{PARTS}; {ITEMS}; INSERT INTO parts VALUES (1, 0, 'secret'); INSERT INTO items VALUES (2, 7)")
+        tables, options = "public.([pfis].*)", {"columnExcludeList": "public.parts.body,public.items.n"}
+        self.start(tables, **options)
+        self.assertEqual(self.bodies(2), [{"id": 1, "n": 0}, {"id": 2}])
+        self.stop_after_loads()
+        self.sql("ALTER TABLE parts DETACH PARTITION first; ALTER TABLE items RENAME TO stock")
+        for n in 3, 4:
+            self.sql(f"UPDATE first SET n = 1; UPDATE stock SET n = 8; INSERT INTO parts VALUES ({n}, 0, 'secret')")
+            self.start(tables, **options)
+            self.says("public.first is left out", "public.stock is left out", "a copy of table public.parts can differ")
+            self.assertEqual(self.bodies(1), [{"id": n, "n": 0}])
+            self.stop_after_loads()
+        self.start(tables + ",public.stock", columnExcludeList="public.*.body,public.items.n")
+        self.assertEqual(self.bodies(2), [{"id": 1, "n": 1}, {"id": 2, "n": 8}])
+
+    def test_without_snapshots_a_new_table_is_loaded_and_an_old_one_is_not(self):
+        self.sql(f"{ITEMS}; CREATE TABLE old (id integer PRIMARY KEY); INSERT INTO items VALUES (0); INSERT INTO old VALUES (0)")
+        self.start("public.items.*", snapshotMode="no_data")
+        self.sql("CREATE TABLE items_1 (id integer PRIMARY KEY); INSERT INTO items_1 VALUES (1); CREATE TABLE items_2 AS SELECT 2 AS id")
+        self.assertEqual(self.bodies(1), [{"id": 1}])
+        self.stop_after_loads()
+        self.sql("ALTER TABLE items_2 ADD PRIMARY KEY (id); CREATE TABLE items_3 (id integer PRIMARY KEY); INSERT INTO items_3 VALUES (3)")
+        self.start("public.items.*,public.old", snapshotMode="no_data")
+        self.says("a copy of table public.old can differ")
+        self.stop_after_loads()
+        self.assertEqual(self.bodies(2), [{"id": 2}, {"id": 3}])
+
+    def test_it_warns_of_what_it_cannot_follow(self):
+        self.sql("""CREATE TABLE t_list (id integer PRIMARY KEY DEFERRABLE); ALTER TABLE t_list REPLICA IDENTITY FULL;
+            CREATE TABLE t_parent (id integer PRIMARY KEY, pin text); CREATE TABLE child () INHERITS (t_parent);
+            CREATE UNLOGGED TABLE t_cache (id integer PRIMARY KEY)""")
+        self.start("public.t_.*", columnExcludeList="t_parent.pin,public.t_parent.pin")
+        for said in self.engine.log(), self.drom("doctor"):
+            for text in "t_list is deferrable", "without the rows of public.child", "t_cache is unlogged", "column matches 't_parent.pin'":
+                self.assertIn(text, said)
+            self.assertNotIn("matches 'public.", said)
+
+
+class Long(Migrations):
+    def test_a_policy_is_trusted_only_if_it_shows_all_rows(self):
+        user = "u" + self.slot
+        self.sql(f"CREATE ROLE {user} LOGIN REPLICATION; GRANT ALL ON got, got_seq_seq TO {user}; GRANT ALL ON SCHEMA public TO {user}")
+        for n, name in enumerate(("open", "closed")):
+            self.sql(f"""CREATE TABLE {name} (id integer PRIMARY KEY, n integer, body text); INSERT INTO {name} VALUES ({n}, 0, {large(1)});
+                GRANT SELECT ON {name} TO {user}; ALTER TABLE {name} ENABLE ROW LEVEL SECURITY; CREATE POLICY a ON {name} USING (true)""")
+        self.sql("CREATE POLICY b ON closed AS RESTRICTIVE USING (n < 0); CREATE PUBLICATION dbz_publication FOR TABLE open, closed")
+        routes = self.cluster.folder / "routes.yaml"
+        routes.write_text(routes.read_text().replace("user=postgres", "user=" + user))
+        self.start("public.open,public.closed")
+        text = self.bodies(1)[0]["body"]
+        self.assertIn(f"ALTER ROLE {user} BYPASSRLS;", self.drom("doctor"))
+        self.sql("UPDATE closed SET n = 1; UPDATE open SET n = 1")
+        self.assertEqual([body["body"] for body in self.bodies(2)], [text, "__debezium_unavailable_value"])
+        self.says("a copy of table public.closed can differ")
+        self.sql(f"ALTER ROLE {user} BYPASSRLS")
+        self.assertEqual(self.bodies(1), [{"id": 1, "n": 1, "body": text}])
+
+    def test_a_large_value_is_found_in_a_column_that_was_renamed_or_retyped(self):
+        self.sql(f"""CREATE TABLE docs (a integer, id integer PRIMARY KEY, n integer, body text, list text); ALTER TABLE docs DROP a;
+            INSERT INTO docs VALUES (1, 0, {large(1)}, {large(1)})""")
+        self.start("public.docs")
+        text = self.bodies(1)[0]["body"]
+        self.stop_after_loads()
+        self.sql("UPDATE docs SET n = 1")
+        self.sql("ALTER TABLE docs RENAME body TO words; ALTER TABLE docs DROP n, ALTER list TYPE text[] USING ARRAY[list]")
+        self.start("public.docs")
+        self.assertEqual(self.bodies(1), [{"id": 1, "n": 1, "body": text, "list": [text]}])
+
+    def test_a_change_from_before_a_new_key_has_the_old_one_and_is_not_overtaken(self):
+        self.sql(f"""{ITEMS}; ALTER TABLE items REPLICA IDENTITY FULL; INSERT INTO items VALUES (1, 0);
+            CREATE TABLE pairs (a integer, b integer, PRIMARY KEY (a, b))""")
+        self.start("public.items,public.pairs", snapshotMode="no_data").stop()
+        self.sql("DELETE FROM items; INSERT INTO pairs VALUES (1, 2)")
+        self.sql("""ALTER TABLE items ADD shop integer, DROP CONSTRAINT items_pkey, ADD PRIMARY KEY (shop, id);
+            INSERT INTO items VALUES (1, 0, 5); ALTER TABLE pairs DROP CONSTRAINT pairs_pkey, ADD PRIMARY KEY (a)""")
+        self.start("public.items,public.pairs", SLOW_DELETES, snapshotMode="no_data")
+        keys = [key for _, key, _ in self.got(3)]
+        self.assertCountEqual(keys[:2], [{"id": 1}, {"a": 1, "b": 2}])
+        self.assertEqual(keys[2], {"shop": 5, "id": 1})
+        self.says("public.items can differ from it: its key has changed")
+
+    def test_keys_that_are_equal_with_other_texts_keep_their_order(self):
+        keys = {"citext": ("Äb", "äB"), "numeric": ("10", "10.0"), "interval": ("1 day", "24 hours"), "text COLLATE loose": ("é", "E")}
+        self.sql("CREATE EXTENSION citext; CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level1', deterministic = false);"
+                 + "".join(f"CREATE TABLE t{n} (id {kind} PRIMARY KEY); INSERT INTO t{n} VALUES ('{keys[kind][0]}');"
+                           for n, kind in enumerate(keys)))
+        self.start(r"public.t\d", SLOW_DELETES, snapshotMode="no_data")
+        for n, kind in enumerate(keys):
+            self.sql(f"UPDATE t{n} SET id = '{keys[kind][1]}'")
+            self.assertEqual([operation for operation, _, _ in self.got(2)], ["d", "c"], kind)
+
+    def test_a_warning_lasts_until_the_table_is_loaded(self):
+        self.sql(PARTS)
+        self.start("public.parts")
+        self.stop_after_loads()
+        self.sql("DROP TABLE first; CREATE TABLE third PARTITION OF parts FOR VALUES IN (3)")
+        for n in 3, 4:
+            self.sql(f"INSERT INTO parts VALUES ({n})")
+            self.start("public.parts")
+            self.says("a copy of table public.parts can differ")
+            self.got(1)
+            self.engine.stop()
+        engine, metric = self.start("public.parts"), 'drom_capture_tables_inexact{source="debezium-postgres:shop"} '
+        self.assertIn(metric + "1", engine.page("/metrics")[1])
+        self.sql("UPDATE drom_capture_shop_tables SET requested = now()")
+        self.until(lambda: metric + "0" in engine.page("/metrics")[1], "the load ends the warning")
+
+    def test_the_first_look_reads_the_catalog_a_few_times_however_many_tables_it_has(self):
+        self.sql("".join(f"CREATE TABLE t{n} (id integer PRIMARY KEY, a integer, b integer);" for n in range(400)) + "ANALYZE")
+
+        def rows_read():
+            until(lambda: self.cluster.count("pg_stat_activity WHERE datname = current_database()") == 1, "the sessions end")
+            return int(self.sql("SELECT sum(seq_tup_read + coalesce(idx_tup_fetch, 0)) FROM pg_stat_sys_tables")[0][0])
+
+        before = rows_read()
+        self.start(r"public.t\d+", snapshotMode="no_data", signalPollIntervalMs="1m").stop()
+        self.assertLess(rows_read() - before, 50 * self.cluster.count("pg_attribute"))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
