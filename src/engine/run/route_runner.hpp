@@ -33,6 +33,8 @@ class RouteRunner final : public RouteEntry {
   // True if it should, with this source: no message then waits for another that the source would
   // have let it pass.
   bool runs_together(const ConsumerTraits& source) const;
+  // True if no exchange can overtake another on its way through the last step.
+  bool keeps_send_order() const;
 
   // True if further exchanges can begin while earlier ones wait at the last step.
   bool pipelines() const { return completions_.empty() && pipeline_->pipelines(); }
