@@ -4,6 +4,7 @@
 
 #include "base/text.hpp"
 #include "connectors/debezium_postgres/drift.hpp"
+#include "connectors/debezium_postgres/record_settings.hpp"
 
 namespace drom::capture {
 namespace {
@@ -56,7 +57,7 @@ class Surveyor {
       for (const Listed* up = listing_.find(table.parent); up; up = listing_.find(up->parent))
         split_.insert(up->id);
       if (std::ranges::any_of(table.columns, [&](const Listed::Column& column) {
-            return protects(table.name + "." + column.name);
+            return options.protects(table.name + "." + column.name);
           }))
         protected_.push_back(&table);
     }
@@ -160,7 +161,9 @@ class Surveyor {
     for (const std::string& origin : origins)
       for (const Listed::Column& column : table.columns) {
         const std::string end = "." + column.name;
-        if (!protects(origin + end) || protects(table.name + end) || is_named(table)) continue;
+        if (!options_.protects(origin + end) || options_.protects(table.name + end) ||
+            is_named(table))
+          continue;
         warn("table " + table.sql_name + " is left out, because it seems to have rows of " +
                  origin + ", whose column " + column.name + " is excluded or masked",
              "exclude or mask " + table.name + end +
@@ -207,14 +210,22 @@ class Surveyor {
       return !is_published(*table) &&
              (listing_.via_root ? is_below(*table, &Listed::captured) : table->partitioned);
     });
-    for (const NameFilter::Pattern& pattern : options_.columns.exclude)
+    check_columns(sent, options_.columns.exclude, "columnExcludeList");
+    check_columns(sent, options_.records->key_columns, "messageKeyColumns");
+    for (const ColumnMask& mask : options_.records->masks)
+      check_columns(sent, mask.columns.include, "a mask");
+  }
+
+  void check_columns(const std::vector<const Listed*>& sent,
+                     const std::vector<NameFilter::Pattern>& patterns, const char* setting) {
+    for (const NameFilter::Pattern& pattern : patterns)
       if (std::ranges::none_of(sent, [&](const Listed* table) {
             return std::ranges::any_of(table->columns, [&](const Listed::Column& column) {
               return pattern.matches(table->name + "." + column.name);
             });
           }))
-        warn("no captured column matches '" + pattern.text + "', so it protects nothing",
-             "exclusions and masks take regular expressions for SCHEMA.TABLE.COLUMN");
+        warn("no captured column matches '" + pattern.text + "' of " + setting,
+             "it has no effect until it matches a whole name SCHEMA.TABLE.COLUMN");
   }
 
   void check_publication() {
@@ -234,7 +245,6 @@ class Surveyor {
       out_.publish = publish;
   }
 
-  bool protects(const std::string& column) const { return !options_.columns.passes(column); }
   std::string alter() const { return alter_publication(options_); }
   void problem(std::string what, std::string cure) {
     out_.problems.emplace_back(ErrorKind::config, std::move(what), std::move(cure));

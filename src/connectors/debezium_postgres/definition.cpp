@@ -32,7 +32,7 @@ namespace {
 constexpr const char* kDefinition = R"(WITH t AS MATERIALIZED (
   SELECT c.oid, n.nspname, c.relname, c.relkind, {0} AS hides, (SELECT columns FROM ({1}) AS k) AS key,
     to_jsonb(p) ->> 'pubgencols' = 's' AS generates, (SELECT nullif(to_jsonb(r) -> 'prattrs', 'null')
-      FROM pg_publication_rel AS r WHERE r.prrelid = c.oid AND r.prpubid = p.oid) AS listed
+      FROM pg_publication_rel AS r WHERE r.prrelid = c.oid AND r.prpubid::bigint = p.oid::bigint) AS listed
   FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
   LEFT JOIN pg_publication AS p ON p.pubname = $2::text WHERE c.oid = $1::bigint::oid)
 SELECT t.nspname::text, t.relname::text, t.relkind = 'p', t.hides, a.attname::text, a.atttypid, a.atttypmod,

@@ -36,7 +36,8 @@ constexpr const char* kByIndex =
     "SELECT set_config('jit', 'off', true), set_config('enable_seqscan', 'off', true)";
 
 // No command alters a system column, so its row tells who has created the table. DETACH PARTITION
-// leaves one trace: it alters all other columns.
+// leaves one trace: it alters all other columns. The cast of prpubid rules out the index of that
+// column, by which each table would read the entries of all.
 constexpr const char* kTables =
     R"(SELECT c.oid, n.nspname::text, c.relname::text, format('%I.%I', n.nspname, c.relname),
   c.relkind = 'p', c.relpersistence = 'p',
@@ -45,7 +46,7 @@ constexpr const char* kTables =
 FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
 CROSS JOIN LATERAL (SELECT xmin FROM pg_attribute WHERE attrelid = c.oid AND attnum = -1 OFFSET 0) AS s
 LEFT JOIN LATERAL (SELECT oid, xmin::text::bigint, to_jsonb(e) ->> 'prqual' IS NOT NULL
-  FROM pg_publication_rel AS e WHERE prrelid = c.oid AND prpubid = $1::bigint::oid OFFSET 0) AS r ON true
+  FROM pg_publication_rel AS e WHERE prrelid = c.oid AND prpubid::bigint = $1::bigint OFFSET 0) AS r ON true
 WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND n.nspname NOT IN ('pg_catalog', 'information_schema'))";
 constexpr const char* kInPublishedSchema =
     "n.oid IN (SELECT pnnspid FROM pg_publication_namespace WHERE pnpubid = $1::bigint::oid)";

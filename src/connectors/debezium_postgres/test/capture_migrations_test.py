@@ -63,8 +63,8 @@ class Quick(Migrations):
         self.sql("ALTER TABLE items_2 ADD PRIMARY KEY (id); CREATE TABLE items_3 (id integer PRIMARY KEY); INSERT INTO items_3 VALUES (3)")
         self.start("public.items.*,public.old", snapshotMode="no_data")
         self.says("a copy of table public.old can differ")
-        self.stop_after_loads()
         self.assertEqual(self.bodies(2), [{"id": 2}, {"id": 3}])
+        self.assertNotIn("loads public.old", self.engine.log())
 
     def test_it_warns_of_what_it_cannot_follow(self):
         self.sql("""CREATE TABLE t_list (id integer PRIMARY KEY DEFERRABLE); ALTER TABLE t_list REPLICA IDENTITY FULL;
@@ -121,14 +121,28 @@ class Long(Migrations):
         self.says("public.items can differ from it: its key has changed")
 
     def test_keys_that_are_equal_with_other_texts_keep_their_order(self):
-        keys = {"citext": ("Äb", "äB"), "numeric": ("10", "10.0"), "interval": ("1 day", "24 hours"), "text COLLATE loose": ("é", "E")}
-        self.sql("CREATE EXTENSION citext; CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level1', deterministic = false);"
+        keys = {"citext": ("Äb", "äB"), "numeric": ("10", "10.0"), "interval": ("1 day", "24 hours")}
+        if self.cluster.count("pg_collation WHERE collprovider = 'i'") > 1:  # a server can be built without ICU
+            self.sql("CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level1', deterministic = false)")
+            keys["text COLLATE loose"] = "é", "E"
+        self.sql("CREATE EXTENSION citext;"
                  + "".join(f"CREATE TABLE t{n} (id {kind} PRIMARY KEY); INSERT INTO t{n} VALUES ('{keys[kind][0]}');"
                            for n, kind in enumerate(keys)))
         self.start(r"public.t\d", SLOW_DELETES, snapshotMode="no_data")
         for n, kind in enumerate(keys):
             self.sql(f"UPDATE t{n} SET id = '{keys[kind][1]}'")
             self.assertEqual([operation for operation, _, _ in self.got(2)], ["d", "c"], kind)
+
+    def test_a_change_queues_behind_one_that_is_held_under_its_exact_key(self):
+        self.sql("CREATE EXTENSION citext; CREATE TABLE items (id citext PRIMARY KEY, n integer)")
+        route = "public.items", 'validate: { simple: "${body[n]} != 13" }, ' + RECORD
+        self.start(*route, snapshotMode="no_data", maximumAttempts=1)
+        self.sql("INSERT INTO items VALUES ('Ab', 13)")
+        self.until(lambda: self.cluster.count("drom_capture_shop") == 1, "it is held")
+        self.engine.stop()
+        self.sql("UPDATE drom_capture_shop SET key = 'public.items/Ab'; UPDATE items SET n = 1")  # as release 0.3.0 stores it
+        self.start(*route, snapshotMode="no_data")
+        self.until(lambda: self.cluster.count("drom_capture_shop") == 2, "the update is held too")
 
     def test_a_warning_lasts_until_the_table_is_loaded(self):
         self.sql(PARTS)
@@ -155,7 +169,7 @@ class Long(Migrations):
 
         before = rows_read()
         self.start(r"public.t\d+", snapshotMode="no_data", signalPollIntervalMs="1m").stop()
-        self.assertLess(rows_read() - before, 50 * self.cluster.count("pg_attribute"))
+        self.assertLess(rows_read() - before, 30 * self.cluster.count("pg_attribute"))
 
 
 if __name__ == "__main__":
