@@ -265,6 +265,7 @@ class Messages::Writer {
 };
 
 bool Messages::add(Change& change, WallTime now, std::vector<LogRow>& out) {
+  if (change.operation == 'h') return add_heartbeat(now, out);
   if (!change.shape || change.silent) return true;
   for (const std::string& warning : change.shape->records->take_warnings())
     if (warned_.insert(warning).second) log_.warn(options_.uri, warning);

@@ -50,6 +50,8 @@ class Messages {
   bool add(Change& change, WallTime now, std::vector<LogRow>& out);
   // Asks the registry for the schema that add() lacked, or returns why no record can be written.
   async<Result<void>> prepare();
+  // True once in each interval. Ask after a read, so that heartbeats end when the stream does.
+  bool take_due_heartbeat(SteadyTime now);
 
  private:
   class Writer;
@@ -66,6 +68,7 @@ class Messages {
   std::optional<SchemaKey> wanted_;
   std::optional<Error> error_;
   std::set<std::string> warned_;
+  SteadyTime heartbeat_at_{};
 };
 
 // Rewrites the columns of a row for the table of held rows, where operators read and edit them.

@@ -332,6 +332,7 @@ class CaptureSource final : public outbox::LogSource {
       gathers_ = events->size() >= outbox::kBacklogRows && events->size() < kEventsMax &&
                  changes_->time() < events->back().sent - outbox::kBacklogAge;
       changes_->add(std::move(*events));
+      if (messages_.take_due_heartbeat(shard_.clock.steady())) queue_.push_back({nullptr, 'h'});
     }
     const Result<void> taken = co_await changes_->take(queue_);
     reader_.reached(changes_->place().lsn, changes_->place().nth);
