@@ -29,17 +29,18 @@ const char* const kKeyIndex =
 namespace {
 
 // A row for each published column. Fields that PostgreSQL 14 lacks are taken from JSON.
+// The parameters are in subqueries, or the server would plan it anew for each chunk of a load.
 constexpr const char* kDefinition = R"(WITH t AS MATERIALIZED (
   SELECT c.oid, n.nspname, c.relname, c.relkind, {0} AS hides, (SELECT columns FROM ({1}) AS k) AS key,
     to_jsonb(p) ->> 'pubgencols' = 's' AS generates, (SELECT nullif(to_jsonb(r) -> 'prattrs', 'null')
       FROM pg_publication_rel AS r WHERE r.prrelid = c.oid AND r.prpubid::bigint = p.oid::bigint) AS listed
   FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
-  LEFT JOIN pg_publication AS p ON p.pubname = $2::text WHERE c.oid = $1::bigint::oid)
+  LEFT JOIN pg_publication AS p ON p.pubname = (SELECT $2::text) WHERE c.oid = (SELECT $1::bigint::oid))
 SELECT t.nspname::text, t.relname::text, t.relkind = 'p', t.hides, a.attname::text, a.atttypid, a.atttypmod,
   a.attisdropped, a.attnotnull OR b.required, a.xmin::text::bigint, array_position(t.key, a.attnum),
   b.typnamespace::regnamespace::text, b.typname::text, b.typtype = 'e', b.modifier,
   (SELECT collisdeterministic FROM pg_collation WHERE oid = a.attcollation), cardinality(t.key)
-FROM t LEFT JOIN pg_attribute AS a ON a.attrelid = $1::bigint::oid AND a.attnum > 0
+FROM t LEFT JOIN pg_attribute AS a ON a.attrelid = (SELECT $1::bigint::oid) AND a.attnum > 0
   AND coalesce(t.listed @> to_jsonb(a.attnum), a.attgenerated = '' OR a.attgenerated = 's' AND t.generates)
 LEFT JOIN LATERAL (WITH RECURSIVE d AS (
     SELECT typnamespace, typname, typtype, typbasetype, greatest(a.atttypmod, typtypmod) AS modifier, typnotnull AS required
