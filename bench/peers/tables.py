@@ -68,8 +68,10 @@ def imported(settings: dict[str, str]) -> Program:
     return drom(new_file(".yaml", route.replace("takeOver", "#")))
 
 
-def rows_in(records: list[Record]) -> list[tuple[bytes, str]]:
-    return sorted((key, json.dumps(json.loads(value)["after"])) for key, value in records)
+def rows_in(records: list[Record], prefix: str) -> list[tuple[bytes, str]]:
+    """Keys, schemas and new rows, without the prefix that is in the names of schemas."""
+    bare = [(key.replace(prefix.encode(), b""), json.loads(value.replace(prefix.encode(), b""))) for key, value in records]
+    return sorted((key, json.dumps([value.get("schema"), value.get("payload", value)["after"]])) for key, value in bare)
 
 
 def load_rate(program: Program, topic: Topic) -> float:
@@ -78,6 +80,28 @@ def load_rate(program: Program, topic: Topic) -> float:
     start, first = time.perf_counter(), topic.count()
     program.wait_until(lambda: topic.count() >= LOADED)
     return (LOADED - first) / (time.perf_counter() - start)
+
+
+def streams(connect: Connect, with_schemas: bool) -> Iterator[Race]:
+    tables, subject = (Table(), Table()), "changes with schemas" if with_schemas else "changes of a table"
+    schemas = {f"{part}.converter.schemas.enable": json.dumps(with_schemas) for part in ("key", "value")}
+    (our_topic, our_settings), (their_topic, their_settings) = (table.connector() for table in tables)
+    ours, theirs = Mover(imported(our_settings | schemas), tables[0], our_topic), Mover(connect.program, tables[1], their_topic)
+    connect.call("PUT", their_settings["name"] + "/config", their_settings | schemas)
+    with ours.program:
+        ours.program.wait_for_line("has read all rows")
+        connect.program.wait_until(lambda: tables[1].run("SELECT 1 FROM pg_stat_replication JOIN pg_stat_activity USING (pid) "
+                                                         "WHERE datname = current_database()"))
+        require_equal(subject, rows_in(ours.sample(), our_settings["name"]), rows_in(theirs.sample(), their_settings["name"]))
+        theirs.rate(100_000 if with_schemas else 250_000)
+        race = Race(f"{subject} to Kafka, rows/s", "Debezium", 1 if with_schemas else 1.5)
+        yield race.run(partial(ours.rate, 100_000), partial(theirs.rate, 100_000))
+        peaks = [mover.program.megabytes("VmHWM") for mover in (ours, theirs)]
+        if not with_schemas:
+            yield Race("peak memory for the changes, MB", "Debezium", 5, True, peaks[:1], peaks[1:])
+    connect.call("DELETE", their_settings["name"])
+    for table in tables:
+        table.drop_slots()
 
 
 def beside_debezium() -> Iterator[Race]:
@@ -102,20 +126,8 @@ def beside_debezium() -> Iterator[Race]:
     with connect.program:
         their_load()
         yield Race("first load of a table to Kafka, rows/s", "Debezium", 2).run(our_load, their_load)
-        tables = Table(), Table()
-        (our_topic, our_settings), (their_topic, their_settings) = (table.connector() for table in tables)
-        ours, theirs = Mover(imported(our_settings), tables[0], our_topic), Mover(connect.program, tables[1], their_topic)
-        connect.call("PUT", their_settings["name"] + "/config", their_settings)
-        with ours.program:
-            ours.program.wait_for_line("has read all rows")
-            connect.program.wait_until(lambda: tables[1].run("SELECT 1 FROM pg_stat_replication JOIN pg_stat_activity USING (pid) "
-                                                             "WHERE datname = current_database()"))
-            require_equal("changes of a table", rows_in(ours.sample()), rows_in(theirs.sample()))
-            theirs.rate(250_000)
-            race = Race("changes of a table to Kafka, rows/s", "Debezium", 1.5)
-            yield race.run(partial(ours.rate, 100_000), partial(theirs.rate, 100_000))
-            peaks = [mover.program.megabytes("VmHWM") for mover in (ours, theirs)]
-            yield Race("peak memory for the changes, MB", "Debezium", 5, True, peaks[:1], peaks[1:])
+        yield from streams(connect, with_schemas=False)
+        yield from streams(connect, with_schemas=True)
 
 
 RACES = {"tables": beside_debezium}

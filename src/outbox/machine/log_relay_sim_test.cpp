@@ -49,11 +49,12 @@ struct Process {
   std::map<std::string, std::deque<LogHandOut>> queues;
   std::map<std::string, SteadyTime> busy_until;
   SteadyTime frozen_until{};
+  std::vector<std::pair<relay::Settled, int64_t>> reports;  // each with a row that is retried, or 0
 };
 
 class LogSimulation {
  public:
-  explicit LogSimulation(uint64_t seed) : dice_{seed} {}
+  explicit LogSimulation(uint64_t seed, LogPolicy policy = {}) : dice_{seed}, policy_(policy) {}
 
   void run() {
     policy_.room = static_cast<size_t>(dice_.between(8, 200));
@@ -139,7 +140,7 @@ class LogSimulation {
       perform(p, trip, applied, heard);
     }
     if (p.wake_at <= now_) step(p, relay::Tick());
-    deliver(p);
+    policy_.in_log_order ? deliver_overlapping(p) : deliver(p);
     // As the shell does: it asks again only when it is told that there is something.
     if (!p.ready) return;
     size_t before = 0;
@@ -255,6 +256,31 @@ class LogSimulation {
     }
     step(p, std::move(all));
   }
+  // A broker's client: rows leave without waiting, each can fail alone or succeed at a later try, and
+  // the reports come in any order.
+  void deliver_overlapping(Process& p) {
+    for (const auto& [name, queue] : std::exchange(p.queues, {}))
+      for (const LogHandOut& row : queue) {
+        auto& [s, retried] = p.reports.emplace_back();
+        s.id = static_cast<int64_t>(row.seq);
+        const bool fails = down_ || (failing_ && dice_.chance(3));
+        s.fate = fails ? relay::Fate::failed : relay::Fate::done;
+        s.kind = down_ || dice_.chance(50) ? ErrorKind::not_connected : ErrorKind::transient;
+        if (!fails && dice_.chance(5)) retried = row.row.id;
+        if (!fails && retried == 0) seen(row.row.id);
+      }
+    while (!p.reports.empty() && dice_.chance(90)) {
+      std::swap(p.reports.back(),
+                p.reports[static_cast<size_t>(dice_.between(0, std::ssize(p.reports) - 1))]);
+      const auto [s, retried] = p.reports.back();
+      p.reports.pop_back();
+      if (retried != 0) {
+        seen(retried);
+        step(p, logs::Retried{static_cast<uint64_t>(s.id)});
+      }
+      step(p, relay::SettledAll{{s}});
+    }
+  }
   // Everything, or what goes to a target of its own, until it is mended.
   bool denies(const std::string& key) const {
     return failing_ && (denies_ || (denied_keys_ && (key == "k1" || key == "k2")));
@@ -273,10 +299,10 @@ class LogSimulation {
   }
   void seen(int64_t id) {
     ++count_[id];
-    if (count_[id] > 1) return;
+    if (count_[id] > 1 && !policy_.in_log_order) return;
     const std::string& key = model_.log[static_cast<size_t>(id) - 1];
     if (key.empty()) return;
-    EXPECT_GT(id, last_[key]) << "key " << key;
+    EXPECT_TRUE(policy_.in_log_order || id > last_[key]) << "key " << key;
     last_[key] = id;
   }
   bool all_done() const {
@@ -287,6 +313,10 @@ class LogSimulation {
     EXPECT_EQ(count_.size(), model_.log.size()) << "rows lost or stuck";
     EXPECT_EQ(model_.position, model_.log.size());
     if (!calm_) return;
+    for (const auto& [key, id] : last_)
+      EXPECT_EQ(std::count(model_.log.begin() + id, model_.log.end(), key), 0)
+          << "key " << key << " ends with an old row";
+    if (policy_.in_log_order) return;
     for (const auto& [id, count] : count_) EXPECT_EQ(count, 1) << "row " << id;
   }
 
@@ -312,6 +342,15 @@ TEST(LogRelaySimulation, NothingIsLostAndKeysKeepTheirOrder) {
     LogSimulation simulation(seed);
     simulation.run();
     if (HasFailure()) break;
+  }
+}
+
+TEST(LogRelaySimulation, InLogOrderEachKeyEndsWithItsLatestRow) {
+  LogPolicy policy;
+  policy.in_log_order = true;
+  for (uint64_t seed = 1; seed <= 100 && !HasFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    LogSimulation(seed, policy).run();
   }
 }
 

@@ -110,6 +110,20 @@ class LogRelayTest : public ::testing::Test {
 
 using Ids = std::vector<int64_t>;
 
+TEST_F(LogRelayTest, InLogOrderRowsOverlapAndRepeatBehindARetriedOne) {
+  policy.in_log_order = true;
+  reset();
+  lead();
+  feed({row(1, "a"), row(2, "a"), row(3, "b"), row(4, "a"), row(5, "b")});
+  EXPECT_EQ(take(3), (Ids{1, 2, 3}));
+  EXPECT_EQ(take(), (Ids{4, 5}));
+  step(logs::Retried{seqs.at(1)});
+  for (const int64_t id : {5, 2, 1, 3}) done(id);
+  EXPECT_EQ(take(), Ids());
+  done(4);
+  EXPECT_EQ(take(), (Ids{2, 4}));
+}
+
 TEST_F(LogRelayTest, ACheckpointIsTheContiguousPrefix) {
   lead();
   feed({row(1), row(2), row(3)});

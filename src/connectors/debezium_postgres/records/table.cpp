@@ -16,6 +16,11 @@ Part number_part(From from, int64_t unit_ns = 1) {
   return {.type = "int64", .optional = true, .from = from, .unit_ns = unit_ns};
 }
 
+// An array of an enum.
+bool has_required_items(const Part& part) {
+  return part.type == "array" && !part.fields.front().optional;
+}
+
 }  // namespace
 
 Result<RecordPlan> make_plan(const Options& options, Draft draft) {
@@ -88,7 +93,7 @@ void TableRecords::add_column(size_t i, const ColumnFacts& facts) {
   part.field = adjusted(column.name, settings_.field_names, "");
   part.column = i;
   if (shown) shown_.push_back(i);
-  if (!part.optional && column.shown) required_.push_back(i);
+  if ((!part.optional || has_required_items(part)) && column.shown) required_.push_back(i);
   if (std::ranges::count(settings_.routed_by, part.field) > 0) routing_.push_back(i);
   plain_.push_back(part);
   add_mask(i, masked_.emplace_back(std::move(part)));
@@ -106,10 +111,8 @@ void TableRecords::add_mask(size_t i, Part& part) {
                         (cuts ? "not truncated" : "sent as null in place of its mask") +
                         "; columnExcludeList leaves it out");
   if (cuts && !mask->fits(type)) return;
-  if (std::ranges::count(key_, i) > 0 && !options_.router)
-    warnings_.push_back(
-        "column " + name +
-        " stays readable in the key, as with Debezium; messageKeyColumns chooses another key");
+  if (std::ranges::count(key_, i) + std::ranges::count(shape_.key, i) > 0 && !options_.router)
+    warnings_.push_back("column " + name + " is a part of a key, where it is not masked");
   masks_.emplace_back(i, &*mask);
   part.parameters.append(cuts ? "truncateLength" : "masked",
                          cuts ? std::to_string(mask->length) : "true");
@@ -129,13 +132,16 @@ List TableRecords::masked(List row) const {
 // The catalog is of now, so a change can be older than its column's NOT NULL. Such a record has an
 // optional field instead of a value that is made up. NaN is no precise decimal either.
 bool TableRecords::lacks_value(size_t i, const Content& content) const {
-  if (!content.after.empty() && content.after[i].is_null()) return true;
-  const auto is_special = [i](const List& row) {
-    return !row.empty() && is_among(row[i].raw(), {"NaN", "Infinity", "-Infinity"});
+  const Part& part = plain_[i];
+  if (!part.optional && !content.after.empty() && content.after[i].is_null()) return true;
+  const bool precise =
+      part.column_type.oid == kNumeric && options_.encoding.decimals == Encoding::Decimals::precise;
+  const auto has_null = [&](const List& row) {
+    if (row.empty()) return false;
+    if (precise) return is_among(row[i].raw(), {"NaN", "Infinity", "-Infinity"});
+    return has_required_items(part) && row[i].raw().find("NULL") != kNone;
   };
-  return plain_[i].column_type.oid == kNumeric &&
-         options_.encoding.decimals == Encoding::Decimals::precise &&
-         (is_special(content.before) || is_special(content.after));
+  return has_null(content.before) || has_null(content.after);
 }
 
 // All of the rows that a plan depends on.
@@ -196,6 +202,7 @@ Part TableRecords::column(size_t i, From from, const Content& content) const {
   if (std::ranges::binary_search(required_, i) && lacks_value(i, content)) {
     out.optional = true;
     out.if_null = Value();
+    if (has_required_items(out)) out.fields.front().optional = true;
   }
   return out;
 }

@@ -1,0 +1,139 @@
+"""What `debezium-postgres:` writes with converters, transforms and masks. record_cases.py has Debezium as the judge.
+
+Arguments: the program `drom`, and cases."""
+import base64
+import hashlib
+import json
+import pathlib
+import sys
+import unittest
+
+from capture import RECORD, Capture, large
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "formats/schema_registry/test"))
+from mock_registry import Registry  # noqa: E402
+
+JSON, STRING = "org.apache.kafka.connect.json.JsonConverter", "org.apache.kafka.connect.storage.StringConverter"
+UNWRAP = {"transforms": "u", "transforms.u.type": "io.debezium.transforms.ExtractNewRecordState"}
+MASKS = {"column.mask.with.2.chars": "public.items.(a|n)", "column.truncate.to.3.chars": ".*[.][ab]",
+         "column.mask.hash.v2.SHA-256": ".*[.]c", "column.mask.hash.v2.SHA-256.secret": "pepper",
+         "column.mask.hash.MD5.2": ".*[.]d", "column.mask.hash.MD5.2.secret": "pepper"}
+
+
+def settings(added, **options):
+    return {"format": "envelope", "ordering": "commit"} | options | {"additionalProperties." + name: one for name, one in added.items()}
+
+
+class Records(Capture):
+    maxDiff = None
+
+    def texts(self, count):
+        """Topic, key and body of the first `count` messages."""
+        self.until(lambda: self.cluster.count("got") >= count, f"{count} messages arrive")
+        return [tuple(json.loads(row[0])) for row in self.sql("SELECT json_build_array(topic, key, body) FROM got ORDER BY seq")]
+
+    def test_json_has_the_schema_of_its_time(self):
+        self.sql("CREATE TABLE items (id serial PRIMARY KEY, price numeric(5, 2) DEFAULT 1, name text NOT NULL, late text)")
+        engine = self.start("public.items", **settings({"key.converter": JSON, "value.converter": JSON}, snapshotMode="no_data",
+                                                       topicPrefix="1-a", schemaNameAdjustmentMode="avro"))
+        engine.stop()
+        self.sql("INSERT INTO items VALUES (7, NULL, 'tea', NULL); DELETE FROM items; ALTER TABLE items ALTER late SET NOT NULL")
+        engine.start()
+        (topic, key, made), (_, _, gone) = self.texts(2)
+        made, gone = json.loads(made), json.loads(gone)
+        self.assertEqual((topic, key), ("1-a.public.items", '{"schema":{"type":"struct","fields":[{"type":"int32","optional":false,'
+                                        '"default":0,"field":"id"}],"optional":false,"name":"_1_a.public.items.Key"},"payload":{"id":7}}'))
+        self.assertEqual(made["schema"]["fields"][1]["fields"][1:], [
+            {"type": "bytes", "optional": True, "name": "org.apache.kafka.connect.data.Decimal", "version": 1, "default": "ZA==",
+             "parameters": {"scale": "2", "connect.decimal.precision": "5"}, "field": "price"},
+            {"type": "string", "optional": False, "field": "name"}, {"type": "string", "optional": True, "field": "late"}])
+        self.assertEqual(made["payload"]["after"], {"id": 7, "price": "ZA==", "name": "tea", "late": None})
+        self.assertEqual(gone["payload"]["before"], {"id": 7, "price": "ZA==", "name": "", "late": ""})
+
+    def test_the_earlier_options_of_unwrapping_with_a_router_and_another_key(self):
+        self.sql("CREATE TABLE items (id integer PRIMARY KEY, shop text); ALTER TABLE items REPLICA IDENTITY FULL")
+        self.start("public.items", **settings(UNWRAP | {
+            "key.converter": STRING, "transforms": "u,r", "transforms.u.drop.tombstones": "false", "transforms.u.add.fields": "op",
+            "transforms.u.add.fields.prefix": "", "transforms.r.type": "org.apache.kafka.connect.transforms.RegexRouter",
+            "transforms.r.regex": ".*[.](.*)", "transforms.r.replacement": "all-$1"},
+            messageKeyColumns="public.items:shop", tombstonesOnDelete=True, snapshotMode="no_data"))
+        self.sql("INSERT INTO items VALUES (1, 'a'); UPDATE items SET id = 2; UPDATE items SET shop = 'b'; TRUNCATE items; "
+                 "INSERT INTO items VALUES (3, NULL)")
+        self.assertEqual(self.texts(5), [("all-items", *one) for one in (
+            ("Struct{shop=a}", '{"id":1,"shop":"a","op":"c"}'), ("Struct{shop=a}", '{"id":2,"shop":"a","op":"u"}'),
+            ("Struct{shop=a}", None), ("Struct{shop=b}", '{"id":2,"shop":"b","op":"c"}'), ("Struct{}", '{"id":3,"shop":null,"op":"c"}'))])
+
+    def hides(self, form, **options):
+        """Returns the rows that are held: a loaded one, an update with a large value that is read again, and one with its old row."""
+        self.sql(f"""CREATE TABLE items (id integer PRIMARY KEY, a text, b text, c varchar(8), d text, n bigint);
+            INSERT INTO items VALUES (1, 'hidden', 'ä😀hidden' || {large(1)}, 'hidden', 'hidden', 987654321987)""")
+        self.start("public.items", 'throwException: { message: "no" }', **settings(MASKS, format=form, maximumAttempts=1, **options))
+        self.until(lambda: self.cluster.count("drom_capture_shop") == 1, "the loaded row is held")
+        self.sql("UPDATE items SET n = n; ALTER TABLE items REPLICA IDENTITY FULL; UPDATE items SET n = n")
+        self.until(lambda: form == "outbox" or self.cluster.count("drom_capture_shop") >= 3, "the updates are held")
+        self.assertIn("public.items.n is no text, so it is sent as null", self.engine.log())
+        rows = [json.loads(row[0]) for row in self.sql("SELECT to_jsonb(h) FROM drom_capture_shop AS h ORDER BY id")]
+        exact = [base64.b64decode(json.loads(row[0])["drom.exact"]) for row in self.sql("SELECT headers FROM drom_capture_shop")]
+        self.assertNotRegex(f"{rows} {exact} {self.engine.log()} {self.drom('status')}", "hidden|987654321987|pepper")
+        return [row["payload"] for row in rows]
+
+    def test_masks_hold_in_plain_rows(self):
+        row = {"id": 1, "a": "**", "b": "ä😀", "c": hashlib.sha256(b"pepperhidden").hexdigest()[:8],
+               "d": hashlib.md5(b"pepper\xac\xed\0\5t\0\6hidden").hexdigest(), "n": None}
+        self.assertEqual([json.loads(one) for one in self.hides("row")], [row] * 3)
+
+    def test_masks_hold_in_envelopes(self):
+        self.assertEqual(json.loads(self.hides("envelope")[2])["before"]["b"], "ä😀")
+
+    def test_masks_hold_in_the_outbox_router(self):
+        columns = {"table.field.event.key": "c", "table.field.event.payload": "b", "route.by.field": "d",
+                   "table.fields.additional.placement": "a:header,n:header"}
+        self.assertEqual(self.hides("outbox", **columns), ["ä😀"])
+
+    def test_avro_waits_for_the_registry_and_asks_once_for_a_schema(self):
+        registry = self.enterContext(Registry())
+        registry.incompatible, registry.authorization = True, "Basic " + base64.b64encode(b"me:word").decode()
+        self.sql("CREATE TYPE mood AS ENUM ('a'); CREATE TABLE items (id smallint PRIMARY KEY, moods mood[]); "
+                 "INSERT INTO items VALUES (1, NULL), (2, '{{a},{a}}'), (3, '{NULL}')")
+        engine = self.start("public.items", "marshal: { base64: {} }, " + RECORD, **settings(UNWRAP | {
+            "value.converter": "io.confluent.connect.avro.AvroConverter", "value.converter.schema.registry.url": registry.url,
+            "value.converter.basic.auth.user.info": "me:word"}))
+        self.until(lambda: "incompatible" in engine.log() and not engine.ready(), "the refusal is reported")
+        registry.incompatible = False
+        self.assertEqual([base64.b64decode(body) for _, _, body in self.texts(3)],
+                         [b"\0\0\0\0\xc8\2\0", b"\0\0\0\0\xc8\4\2\4\2a\2a\0", b"\0\0\0\0\xc9\6\2\2\0\0"])
+        schema = json.loads(registry.subjects["shop.public.items-value"][0]["schema"])
+        self.assertEqual((schema["namespace"], schema["name"], schema["fields"][0]),
+                         ("shop.public.items", "Value", {"name": "id", "type": {"type": "int", "connect.type": "int16"}}))
+        registry.down = True
+        self.sql("INSERT INTO items VALUES (4)")
+        self.assertEqual(base64.b64decode(self.texts(4)[3][2]), b"\0\0\0\0\xc8\x08\0")
+
+    def test_a_transform_that_fails_holds_up_the_stream_and_loses_nothing(self):
+        self.sql("CREATE TABLE items (id integer PRIMARY KEY)")
+        extract = {"transforms": "k", "transforms.k.type": "org.apache.kafka.connect.transforms.ExtractField$Key"}
+        engine = self.start("public.items", **settings(extract | {"transforms.k.field": "di"}, snapshotMode="no_data"))
+        self.sql("INSERT INTO items VALUES (5)")
+        self.until(lambda: "the transform k fails: the record has no field di" in engine.log() and not engine.ready(), "it is reported")
+        engine.stop()
+        self.start("public.items", **settings(extract | {"transforms.k.field": "id"}, snapshotMode="no_data"))
+        self.assertEqual(self.texts(1)[0][1], "5")
+
+    def test_wrong_settings_are_refused_without_their_salt(self):
+        for wrong, said in (({"column.mask.hash.MD5.with.salt.pepper": "a"}, "its name has the salt"),
+                            ({"column.mask.hash.MD5": "a"}, "MD5.secret: it is missing"),
+                            ({"column.mask.hash.MD9": "a", "column.mask.hash.MD9.secret": "pepper"}, "unknown hash algorithm"),
+                            ({"column.mask.with.x.chars": "a"}, "not supported"), ({"column.mask.with.1.chars": ""}, "names no column"),
+                            ({"column.mask.with.1.chars": "a{1,2}"}, "a comma ends"),
+                            ({"column.mask.with.1.chars": ["a", "("]}, "column.mask.with.1.chars"),
+                            (UNWRAP | {"transforms.u.add.field": "op"}, "add.field: not supported"),
+                            (UNWRAP | {"transforms.u.predicate": "p"}, "no such predicate"), ({"key.converter": "a.B"}, "what a.B does")):
+            with self.subTest(said):
+                self.prepare("public.items", **settings(wrong))
+                answer = self.drom("validate")
+                self.assertIn(said, answer)
+                self.assertNotIn("pepper", answer)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
