@@ -22,8 +22,8 @@ struct Progress {
 };
 
 struct Change {
-  ShapePtr shape;                // null: it only carries `place` and `progress`
-  char operation = 0;            // c, u, d, t, or r for a row of a load
+  ShapePtr shape;                // null: a heartbeat, or it only carries `place` and `progress`
+  char operation = 0;            // c, u, d, t, r for a row of a load, or h for a heartbeat
   List before{}, after{};        // texts and nulls; empty if there is no such row
   std::vector<size_t> unread{};  // the columns of `after` whose TOAST values are missing
   std::string id{};
@@ -50,9 +50,12 @@ class Messages {
   bool add(Change& change, WallTime now, std::vector<LogRow>& out);
   // Asks the registry for the schema that add() lacked, or returns why no record can be written.
   async<Result<void>> prepare();
+  // True once in each interval. Ask after a read, so that heartbeats end when the stream does.
+  bool take_due_heartbeat(SteadyTime now);
 
  private:
   class Writer;
+  bool add_heartbeat(WallTime now, std::vector<LogRow>& out);
   // Sets the body and adds the key and the headers. False as for add().
   bool write(RecordPlan& plan, const Content& content, Object& headers, Value& body);
   std::optional<Value> write(Form& form, const Converter& converter, const Content& content,
@@ -65,6 +68,7 @@ class Messages {
   std::optional<SchemaKey> wanted_;
   std::optional<Error> error_;
   std::set<std::string> warned_;
+  SteadyTime heartbeat_at_{};
 };
 
 // Rewrites the columns of a row for the table of held rows, where operators read and edit them.
