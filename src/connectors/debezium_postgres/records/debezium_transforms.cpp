@@ -77,8 +77,7 @@ class Unwrap {
   Result<void> operator()(Draft& draft) const {
     if (draft.value.is_null()) {
       draft.dropped = !keeps_tombstones_;
-      for (const AddedField& one : headers_)
-        if (one.field == "op") draft.headers.emplace_back(text_part("d")).field = one.name;
+      add_all(headers_, draft.deleted, draft.headers);  // in Debezium the two share their headers
     }
     if (!is_envelope(draft.value)) return {};
     const Part envelope = std::exchange(draft.value, {});

@@ -1,5 +1,7 @@
 #include "connectors/debezium_postgres/records/form.hpp"
 
+#include <algorithm>
+
 #include "base/base64.hpp"
 #include "base/text.hpp"
 #include "connectors/debezium_postgres/records/schemas.hpp"
@@ -22,6 +24,31 @@ std::string java_text(const Value& value) {
   return "Struct{" + separated(fields, ",") + "}";
 }
 
+// The bytes of a key choose its partition, so it needs Jackson's escapes: capital digits, and
+// surrogates for a character of four bytes.
+std::string with_java_escapes(std::string json) {
+  const auto is_special = [](unsigned char c) { return c == '\\' || c >= 0xF0; };
+  if (std::ranges::none_of(json, is_special)) return json;
+  std::string out;
+  const auto escape = [&](unsigned code) {
+    if (code == '\b' || code == '\f') return static_cast<void>(out += code == '\b' ? "\\b" : "\\f");
+    out += "\\u";
+    for (const unsigned shift : {12U, 8U, 4U, 0U}) out += "0123456789ABCDEF"[code >> shift & 0xFU];
+  };
+  for (std::string_view rest = json; !rest.empty();) {
+    const size_t size = rest.starts_with("\\u00") ? 6
+                        : rest[0] == '\\'         ? 2
+                        : is_special(rest[0])     ? 4
+                                                  : 1;
+    const std::string_view one = rest.substr(0, size);
+    if (size == 6) escape(hex_digit(one[4]) * 16 + hex_digit(one[5]));
+    if (size == 4) std::ranges::for_each(java_chars(one), escape);
+    if (size < 4) out += one;
+    rest.remove_prefix(one.size());
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<Form> Form::make(const Part& part, const Converter& converter, Encoding encoding,
@@ -40,6 +67,7 @@ Result<Form> Form::make(const Part& part, const Converter& converter, Encoding e
                   ? json
                   : converter.kind;
   out.encoding_ = encoding;
+  out.is_json_key_ = converter.kind == json && converter.side == "key";
   // The registry's clients write a schema of only bytes without the length.
   out.is_binary_ =
       part.type == "bytes" && (converter.kind == avro ? !part.optional : part.name.empty());
@@ -127,7 +155,8 @@ Result<Value> Form::write(const Content& content) const {
   json.reserve(size_);
   for (const Gap& gap : gaps_) fill(json += gap.before, gap.part, content);
   json += tail_;
-  if (kind_ == Converter::Kind::json) return Value(std::move(json));
+  if (kind_ == Converter::Kind::json)
+    return Value(is_json_key_ ? with_java_escapes(std::move(json)) : std::move(json));
   Result<Value> tree = parse_json(json);
   if (!tree || tree->is_null()) return tree;
   if (is_binary_) return Value(Bytes(decode_base64(tree->raw()).value_or("")));

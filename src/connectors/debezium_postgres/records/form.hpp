@@ -32,7 +32,7 @@ class Form {
 
   Converter::Kind kind_ = Converter::Kind::none;
   Encoding encoding_;
-  bool is_binary_ = false;
+  bool is_binary_ = false, is_json_key_ = false;
   std::vector<Gap> gaps_;  // of its JSON, from which the other kinds are made
   std::string tail_;
   size_t size_ = 0;  // to reserve

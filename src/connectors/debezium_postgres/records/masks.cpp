@@ -62,7 +62,11 @@ bool read_mask_kind(const SettingsReader& in, const std::string& name, ColumnMas
   const bool second = words[2] == "v2" && words.size() > 3;
   out.kind = second ? ColumnMask::Kind::hash : ColumnMask::Kind::java_hash;
   out.algorithm = words[second ? 3 : 2];
-  out.salt = in.required(name + ".secret");
+  out.salt = in.text(name + ".secret");
+  if (out.salt.empty()) {
+    in.refuse(name, "it has no salt", "set the same name with .secret at its end");
+    return false;
+  }
   const Result<std::string> tried = expr::digest_of(out.algorithm, "");
   if (!tried) in.refuse(name, tried.error().what, tried.error().hint);
   return tried.ok();
@@ -106,8 +110,7 @@ std::vector<ColumnMask> read_masks(const SettingsReader& settings) {
     }
     out.push_back(std::move(mask));
   }
-  std::ranges::sort(out, {},
-                           [](const ColumnMask& one) { return std::pair(one.kind, one.length); });
+  std::ranges::sort(out, {}, [](const ColumnMask& one) { return std::pair(one.kind, one.length); });
   return out;
 }
 

@@ -63,6 +63,7 @@ struct Draft {
   Part key{}, value{};
   std::vector<Part> headers{};
   bool dropped = false;
+  Part deleted{};  // of a tombstone: the envelope before it, without its row
 };
 
 Part text_part(std::string_view text);

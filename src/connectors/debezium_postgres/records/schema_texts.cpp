@@ -72,6 +72,10 @@ class AvroTree {
       field.append("name", checked(one.field));
       field.append("type", of(one, space));
       if (one.optional || !one.fallback.is_null()) field.append("default", fallback(one));
+      // Java's Avro widens it.
+      if (const std::optional<double> number = fallback(one).to_double();
+          number && one.type == "float")
+        field.set("default", double{static_cast<float>(*number)});
     }
     out.append("fields", std::move(fields));
     add_meta_data(part, out);

@@ -40,7 +40,7 @@ Result<RecordPlan> make_plan(const Options& options, Draft draft) {
   out.key = form_of(draft.key, settings.key);
   out.value = form_of(draft.value, settings.value);
   Converter plain;
-  plain.decimals_as_numbers = settings.has_schemas();
+  plain.replaces_null = plain.decimals_as_numbers = settings.has_schemas();
   for (const Part& header : draft.headers)
     out.headers.emplace_back(header.field, form_of(header, plain));
   if (error) return *error;
@@ -172,6 +172,7 @@ Result<RecordPlan*> TableRecords::plan_change(char operation, const Content& con
   if (!content.other_key.empty())
     draft.headers.emplace_back(key_part(From::other_key, content)).field =
         other_key_header(operation);
+  if (operation == 0) draft.deleted = envelope('d', content);
   if (options_.format == Format::envelope && operation != 0) {
     draft.value = envelope(operation, content);
   } else if (!content.after.empty()) {

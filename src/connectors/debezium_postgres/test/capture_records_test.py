@@ -121,7 +121,7 @@ class Records(Capture):
 
     def test_wrong_settings_are_refused_without_their_salt(self):
         for wrong, said in (({"column.mask.hash.MD5.with.salt.pepper": "a"}, "its name has the salt"),
-                            ({"column.mask.hash.MD5": "a"}, "MD5.secret: it is missing"),
+                            ({"column.mask.hash.MD5": "a"}, "it has no salt"),
                             ({"column.mask.hash.MD9": "a", "column.mask.hash.MD9.secret": "pepper"}, "unknown hash algorithm"),
                             ({"column.mask.with.x.chars": "a"}, "not supported"), ({"column.mask.with.1.chars": ""}, "names no column"),
                             ({"column.mask.with.1.chars": "a{1,2}"}, "a comma ends"),

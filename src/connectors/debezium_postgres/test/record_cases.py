@@ -24,7 +24,8 @@ UNWRAP, MODE = OF_DEBEZIUM + "ExtractNewRecordState", "delete.tombstone.handling
 OWN = re.compile(r"\.(source[._](version|sequence|lsn|txId|ts_.s)|ts_.s)$")
 PEOPLE = """CREATE TABLE people (id serial PRIMARY KEY, name text NOT NULL, mail varchar(20), town text DEFAULT 'Ulm', "1 ü" text,
     photo bytea, total numeric(6, 2) DEFAULT 1); ALTER TABLE people REPLICA IDENTITY FULL;
-    INSERT INTO people VALUES (1, 'Änne 😀', 'a@b.c', 'Rom', 'längere', 'abcdef', 2.5)"""
+    INSERT INTO people VALUES (1, 'Änne 😀' || chr(8) || chr(31) || chr(127) || chr(8232) || chr(92),
+        'a@b.c', 'Rom', 'längere', 'abcdef', 2.5)"""
 CHANGES = ["INSERT INTO people VALUES (2, 'Bo', NULL, NULL), (3, repeat('long', 20000), '', 'Rom')",
            "; ".join(f"UPDATE people SET total = {n} WHERE id = {key}" for n, key in enumerate([1, 1, 1, 2, 1, 2])),
            "UPDATE people SET id = 9 WHERE id = 1", "UPDATE people SET name = 'Cy' WHERE id = 2", "DELETE FROM people WHERE id = 2"]
@@ -207,7 +208,7 @@ class Records(Capture):
         workload = [f"INSERT INTO typed {typed_rows(10)}", "INSERT INTO usual DEFAULT VALUES",
                     f"INSERT INTO required VALUES (1, {', '.join(one[1] for one in kinds.values())}); DELETE FROM required",
                     "UPDATE usual SET a = NULL, c = NULL, e = NULL"]
-        self.compare(tables, workload, *(("typed required usual", 19, one | {"column.exclude.list": ".*hundreds"}) for one in settings))
+        self.compare(tables, workload, *(("typed required usual", 19, {"column.exclude.list": ".*hundreds"} | one) for one in settings))
 
     def test_all_types_as_json_and_as_the_avro_of_apicurio(self):
         self.all_types({}, apicurio(), converters(JSON, {"replace.null.with.default": "false"}) | {
@@ -215,8 +216,9 @@ class Records(Capture):
             "interval.handling.mode": "string", "include.unknown.datatypes": "true"})
 
     def test_all_types_as_the_avro_of_confluent(self):
+        """This Apicurio refuses the default "{}" of the column f at its compatible API."""
         self.all_types(converters(CONFLUENT, {"schema.registry.url": COMPATIBLE}) | chain((UNWRAP, {MODE: "rewrite-with-tombstone"}))
-                       | {"time.precision.mode": "connect", "decimal.handling.mode": "double"})
+                       | {"time.precision.mode": "connect", "decimal.handling.mode": "double", "column.exclude.list": ".*[.](hundreds|f)"})
 
     def test_unwrapping(self):
         added = {"add.fields": "op,table,source.db:base,snapshot,id,before.name", "add.headers": "op,source.schema,xmin"}
@@ -252,7 +254,7 @@ class Records(Capture):
                                  (OF_KAFKA + "ValueToKey", {"fields": "op,after_id"}), (OF_KAFKA + "HoistField$Key", {"field": "k"}))
              | gone))
 
-    def test_a_record_that_the_broker_refuses_leaves_each_row_with_its_latest_change(self):
+    def test_a_record_that_is_too_large_leaves_each_row_with_its_latest_change(self):
         self.sql("CREATE TABLE items (id integer PRIMARY KEY, n integer, filler text); INSERT INTO items VALUES (0, 0), (1, 0)")
         reader = Topics(f"{self.slot}b0.items")
         routes = (self.cluster.folder / "routes.yaml").read_text() + self.route({"maximum.attempts": 1}, 0)
@@ -262,14 +264,14 @@ class Records(Capture):
         self.sql("DO $$ BEGIN FOR g IN 1..4000 LOOP UPDATE items SET n = g, filler = repeat('x', (g = 3990)::int * 2000000) "
                  "WHERE id = g % 2; END LOOP; END $$")
         self.until(lambda: self.cluster.count("drom_capture_r0") == 6, "it is held with the later changes of its row")
-        (self.cluster.folder / "row").write_text('{"payload": {"after": {"n": 3990}}}')
-        self.drom("dlq", "edit", "1", "--file", str(self.cluster.folder / "row"), "--routes")
+        self.drom("dlq", "discard", "1", "--routes")
+        self.until(lambda: not self.sql("SELECT 1 FROM drom_capture_r0 WHERE status IN ('due', 'parked')"), "they are sent")
 
         def steps(key):
             every = (json.loads(record.value())["payload"]["after"]["n"] for record in reader.read())
             return [n for n in every if n and n % 2 == key]
 
-        self.until(lambda: steps(0)[-6:] == list(range(3990, 4001, 2)), "they follow it")
+        self.until(lambda: steps(0)[-5:] == list(range(3992, 4001, 2)) and 3999 in steps(1), "all have arrived")
         self.assertEqual(steps(1), list(range(1, 4000, 2)))
 
     def test_the_outbox_router(self):
