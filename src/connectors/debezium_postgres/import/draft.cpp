@@ -10,7 +10,7 @@ namespace {
 
 // Without these, the route shows nobody more than the connector does.
 constexpr std::string_view kProtectsNothing =
-    "signal. notification. incremental. provide.transaction.metadata transaction. exactly.once. "
+    "sink. signal. notification. incremental. provide.transaction.metadata transaction. exactly.once. "
     "hstore. time. decimal. binary. interval. money. datatype. column.propagate.source.type "
     "include. event. errors. replica.identity. skip.messages.without.change message.prefix. "
     "topic.creation. openlineage. custom. guardrail. lsn. flush. xmin. read.only tombstones. "
@@ -104,12 +104,12 @@ std::string ImportDraft::placeholder_for(std::string_view reference) {
 }
 
 std::string ImportDraft::translated(const std::string& name, const std::string& value) {
-  // The alias of a transform can be any word, so only the end of a name tells a secret.
   const std::string last = name.substr(name.rfind('.') + 1);
   const bool has_login =
       is_among(last, {"url", "uri"}) && (value.find('@') != kNone || mask_secrets(value) != value);
-  if (has_login || is_secret_name(last) || name.ends_with(".user.info") ||
-      name.ends_with("keystore.key"))
+  // The alias of a transform can be any word, so there only the end of a name tells a secret.
+  const bool whole = name.find(".converter.") != kNone && !is_among(last, {"source", "endpoint"});
+  if (has_login || is_secret_name(whole ? name : last) || name.ends_with("keystore.key"))
     return hidden(name, value, variable_name(name));
   if (has_placeholder(value)) refuse(name, "it has {{ of a template; render the file first");
   const bool names_groups = is_among(last, {"replacement", "format"});

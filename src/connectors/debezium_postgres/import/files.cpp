@@ -129,11 +129,12 @@ Result<const SettingsDocument*> choose_connector(const Documents& documents,
   }
   if (chosen.size() == 1) return chosen.front();
   if (names.empty())
-    return Error(ErrorKind::config,
-                 std::ranges::any_of(documents, is_connector)
-                     ? "connector.class is not Debezium's PostgresConnector"
-                     : "no file has a connector.class or a KafkaConnector",
-                 "name the connector's file, after that of its worker if you have it");
+    return Error(
+        ErrorKind::config,
+        std::ranges::any_of(documents, is_connector)
+            ? "connector.class is not Debezium's PostgresConnector"
+            : "no file has a connector.class or a KafkaConnector",
+        "name the connector's file, after that of its worker if you have it; properties have no quotes");
   return Error(
       ErrorKind::config,
       "the files have " + counted(names.size(), "connector") + ": " + separated(names),

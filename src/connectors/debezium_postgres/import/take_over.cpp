@@ -103,16 +103,18 @@ class Planner {
   }
 
  private:
-  // Whether a setting that Debezium has removed in `release` is in force.
+  // Whether a setting that Debezium has removed in `release` is in force. Without a version, only
+  // the lists are, because they protect data.
   bool still_holds(const std::string& name, std::pair<int, int> release) {
-    const std::string fact = "Debezium ignores it from " + std::to_string(release.first) + "." +
-                             std::to_string(release.second) + " on";
+    const bool holds = version_ ? *version_ < release : name.ends_with("list");
+    if (version_ && holds) return true;
+    draft_.note(name, "Debezium ignores it from " + std::to_string(release.first) + "." +
+                          std::to_string(release.second) +
+                          (holds ? " on, but the route honours it" : " on, and so does the route"));
     if (!version_)
-      draft_.note(
-          name, fact + ", but the route honours it; say which one you run with --debezium-version");
-    else if (*version_ >= release)
-      draft_.note(name, fact + ", and so does the route");
-    return !version_ || *version_ < release;
+      draft_.step(
+          "This connector's records depend on the release of Debezium. Import again with --debezium-version X.Y.");
+    return holds;
   }
 
   void read_removed_names() {

@@ -98,11 +98,11 @@ class Printed(Importing):
         old = {"database.server.name": "old", "table.whitelist": "public.c", "column.blacklist": "public.a.pin", "transforms": "u",
                "transforms.u.type": "io.debezium.transforms.ExtractNewRecordState", "transforms.u.delete.handling.mode": "rewrite"}
         for version, prefix, columns, deletes in (("1.9", "old", "public.a.pin", "rewrite"), ("3.1.2.Final", "shop", None, "rewrite"),
-                                                  ("3.2", "shop", None, None), (None, "shop", "public.a.pin", "rewrite")):
+                                                  ("3.2", "shop", None, None), (None, "shop", "public.a.pin", None)):
             self.expect(old, {"topicPrefix": prefix, "tableIncludeList": CONNECTOR["table.include.list"], "columnExcludeList": columns,
                               MORE + "transforms.u.delete.handling.mode": deletes},
                         flags=["--debezium-version", version] if version else [])
-        self.assertRegex(self.said, "column.blacklist: .*--debezium-version")
+        self.assertRegex(self.said, "(?s)column.blacklist: .*delete.handling.mode: .*--debezium-version")
 
     def test_no_reference_stays_as_a_pattern(self):
         for written, placeholders in {"a,${env:B},${vars:C}": "a,{{env:B}},{{env:C}}", "${A:x},$B,c$": "{{env:A:x}},{{env:B}},c$",
@@ -208,7 +208,7 @@ class AtTheBroker(Capture, Importing):
     def test_strimzis_password_comes_from_its_secret(self):
         self.shell("mkdir login; printf app-secret > login/word")
         self.take_over(resource("KafkaConnect", "main", {"bootstrapServers": kafka("_SASL"), "authentication": {
-            "type": "plain", "username": "app", "passwordSecret": {"secretName": "login", "password": "word"}}}))
+            "type": "scram-sha-256", "username": "app", "passwordSecret": {"secretName": "login", "password": "word"}}}))
         self.expect_record()
 
     def test_strimzis_certificates_come_from_their_secrets(self):
