@@ -27,6 +27,7 @@ NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which be
                 "src/eip/steps/transform_data_type.cpp": "Camel's data type http:application-cloudevents",
                 "src/app/builtin_kamelets.cpp": "data: the routes of Camel's kamelets",
                 "src/app/json_fields.cpp": "a bean of those kamelets",
+                "src/codec/registry_settings.cpp": "data: the settings of Confluent's clients",
                 "src/app/cli/upgrade_hints.cpp": "data: what releases have changed"}
 # These layers are about steps: they hold them, write them, or plan those of a saga. The others ask a step's traits or the route graph.
 WITH_STEP_NAMES = {"eip", "eip/steps", "dsl", "saga", *PLUGINS}

@@ -264,7 +264,7 @@ class Records(Capture):
         self.sql("DO $$ BEGIN FOR g IN 1..4000 LOOP UPDATE items SET n = g, filler = repeat('x', (g = 3990)::int * 2000000) "
                  "WHERE id = g % 2; END LOOP; END $$")
         self.until(lambda: self.cluster.count("drom_capture_r0") == 6, "it is held with the later changes of its row")
-        self.drom("dlq", "discard", "1", "--routes")
+        self.drom("dlq", "discard", "1", "--yes", "--routes")
         self.until(lambda: not self.sql("SELECT 1 FROM drom_capture_r0 WHERE status IN ('due', 'parked')"), "they are sent")
 
         def steps(key):
