@@ -14,7 +14,7 @@ constexpr std::string_view kProtectsNothing =
     "hstore. time. decimal. binary. interval. money. datatype. column.propagate.source.type "
     "include. event. errors. replica.identity. skip.messages.without.change message.prefix. "
     "topic.creation. openlineage. custom. guardrail. lsn. flush. xmin. read.only tombstones. "
-    "schema.name. schema.refresh.mode snapshot.isolation.mode publish.via.partition.root";
+    "schema.name. schema.refresh.mode snapshot.isolation.mode";
 
 // A salt is part of its setting's name.
 std::string without_salt(const std::string& name) {

@@ -19,6 +19,7 @@ constexpr std::string_view kIdle =
     "heartbeat.topics.prefix schema.history. database.history database.history. database.server.id "
     "database.include.list database.whitelist database.tcpKeepAlive database.query.timeout.ms quarkus. "
     "retriable.restart.connector.wait.ms include.schema.changes signal.enabled.channels snapshot.delay.ms "
+    "publish.via.partition.root "
     "streaming.delay.ms query.fetch.size custom.metric.tags topic.cache.size extended.headers.enabled";
 // Each setting of Debezium 3.7 or of Connect that bears on records begins with one of these, as do
 // those of their distributions.
@@ -40,7 +41,6 @@ constexpr std::pair<std::string_view, std::string_view> kAsItIs[] = {
     {"exactly.once.source.support", "disabled"},
     {"skip.messages.without.change", "false"},
     {"include.schema.comments", "false"},
-    {"publish.via.partition.root", "true"},
     {"topic.naming.strategy", "io.debezium.schema.SchemaTopicNamingStrategy"},
     {"event.processing.failure.handling.mode", "fail"},
     {"sink.type", "kafka"}};
@@ -270,8 +270,20 @@ class Planner {
     if (drops_slot_)
       draft_.note("slot.drop.on.stop",
                   "the route keeps its own slot when it stops, so that it misses no change");
-    if (plugin != "pgoutput") return "is of the plugin " + plugin;
+    has_publication_ = plugin == "pgoutput";
+    if (!has_publication_) return "is of the plugin " + plugin;
     return drops_slot_ ? "is dropped when the connector stops" : "";
+  }
+
+  // takeOver demands the connector's publication, so the snapshot mode has to prevent the first load.
+  void start_without_load() {
+    std::string& mode = source_["snapshotMode"];
+    if (mode == "initial_only") return;
+    source_.erase("takeOver");
+    if (mode == "always") return;
+    if (!is_among(mode, {"", "initial", "exported", "never", "no_data"}))
+      draft_.note("snapshot.mode", "the route has no_data; set " + mode + " after its first start");
+    mode = "no_data";
   }
 
   void add_steps(const std::string& obstacle, const std::string& name) {
@@ -289,6 +301,7 @@ class Planner {
     const std::string ours =
         (has_placeholder(slot) ? slot : slot.substr(0, 58)) + "_drom";  // 63 bytes at most
     source_["slotName"] = ours;
+    if (!has_publication_) start_without_load();
     draft_.step("The slot " + slot + " " + obstacle + ", so the route needs a new one. " + check);
     draft_.step(
         "Create the publication if it prints one, and then: SELECT pg_create_logical_replication_slot('" +
@@ -350,6 +363,7 @@ class Planner {
   Settings records_;  // what the source takes under Connect's names
   Settings target_;
   bool drops_slot_ = false;
+  bool has_publication_ = true;
 };
 
 }  // namespace

@@ -22,8 +22,6 @@ KAFKA, PARTITIONS = os.environ["DROM_TEST_KAFKA"], 3
 JSON = "org.apache.kafka.connect.json.JsonConverter"
 ROUTER = {"transforms": "o", "transforms.o.type": "io.debezium.transforms.outbox.EventRouter",
           "transforms.o.table.fields.additional.placement": "type:header:eventType"}
-# What Debezium writes into the old row of a delete for a NOT NULL column that the log does not have.
-MADE_UP = ("", 0)
 
 
 @functools.cache
@@ -37,8 +35,6 @@ def comparable(value):
     if not isinstance(value, dict) or "source" not in value:
         return value
     kept = ("connector", "db", "schema", "table", *(() if value["op"] == "r" else ("txId", "lsn", "ts_ms", "ts_us", "ts_ns")))
-    if value["op"] == "d":
-        value["before"] = {name: None if one in MADE_UP else one for name, one in value["before"].items()}
     return value | {"ts_ms": 0, "ts_us": 0, "ts_ns": 0, "source": {name: value["source"][name] for name in kept}}
 
 

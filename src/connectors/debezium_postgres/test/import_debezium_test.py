@@ -147,8 +147,9 @@ class Printed(Importing):
         self.validate(**dict.fromkeys(variables, "a:b"))
 
     def test_a_slot_that_cannot_be_taken_over_gets_a_successor(self):
-        for settings in {"plugin.name": "decoderbufs"}, {"slot.drop.on.stop": "true"}:
-            self.expect(settings, {"slotName": "debezium_drom"})
+        for settings, options in (({"plugin.name": "decoderbufs"}, {"takeOver": None, "snapshotMode": "no_data"}),
+                                  ({"slot.drop.on.stop": "true"}, {"takeOver": "true", "snapshotMode": None})):
+            self.expect(settings, options | {"slotName": "debezium_drom"})
             self.assertIn("pg_create_logical_replication_slot('debezium_drom', 'pgoutput')", self.said)
 
 
