@@ -1,5 +1,4 @@
 """`debezium-postgres:` on a real server. Arguments: the program `drom`, and tests."""
-import json
 import re
 import subprocess
 import sys
