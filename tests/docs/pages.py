@@ -8,7 +8,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/guide").glob("*.md")), *sorted((ROOT / "docs/patterns").glob("*.md")),
-         *sorted(ROOT.glob("src/*/*/README.md"))]
+         *sorted(ROOT.glob("src/*/*/README.md")), ROOT / "src/connectors/debezium_postgres/records/README.md"]
 FENCE = re.compile(r"^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 NAMED = re.compile(r"(?:#|//) ([\w.]+\.\w+)\n")
 TOP_LEVEL = ("route", "from", "beans", "onException", "errorHandler", "routeConfiguration", "rest", "restConfiguration",
