@@ -1,79 +1,37 @@
-// What the server's catalog says about the captured tables and their publication. Event loop thread.
+// Which tables the route captures, what is wrong with them, and their publication. Event loop thread.
 #pragma once
 
-#include <memory>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "connectors/debezium_postgres/values.hpp"
-#include "drom/sql/database.hpp"
-#include "sql/replication.hpp"
+#include "connectors/debezium_postgres/listing.hpp"
+#include "connectors/debezium_postgres/shape.hpp"
 
 namespace drom::capture {
 
-// The columns of a table at one time, in the order of its rows in the stream or in a load.
-struct Shape {
-  struct Column {
-    std::string name;
-    std::string json_name;  // with quotes and colon
-    uint32_t declared = 0;  // the oid of its type
-    Type type;
-    bool shown = true;
-  };
-  uint32_t id = 0;
-  std::string database, schema, table;
-  std::string name;  // SCHEMA.TABLE
-  std::string topic;
-  std::string source_json;  // the members name, db, schema and table
-  std::vector<Column> columns;
-  std::vector<size_t> key;
-};
-using ShapePtr = std::shared_ptr<const Shape>;
-
-// A captured table as it is now.
-struct Table {
-  struct Column {
-    std::string name;
-    std::string sql_type;
-  };
-  const Column* find(const std::string& column) const;
-  std::string from() const { return (partitioned ? "" : "ONLY ") + sql_name; }
-
-  std::string name;  // SCHEMA.TABLE
-  std::string sql_name;
-  bool partitioned = false;
-  sql::WalRelation relation;    // the columns that the stream has
-  std::vector<Column> columns;  // the same
-  std::string definition;       // the result of definition_command()
-  std::string filter;           // the publication's condition for rows; can be empty
-  std::string stamp;            // changes if the stream can have missed rows of this name
-};
-
 struct Survey {
-  const Table* find(uint32_t id) const;
+  // Among `tables`; null if there is none.
+  const Listed* find(uint32_t id) const;
+  const Listed* find(const std::string& name) const;
+  // It changes if the stream can have missed rows of that name.
+  std::string stamp(const Listed& table) const;
 
-  std::vector<Table> tables;    // those that are published
-  std::vector<Error> problems;  // with their cures; a table with one is not published
+  Look look;                          // owns the tables
+  std::vector<const Listed*> tables;  // those that are published, by name
+  std::set<uint32_t> withheld;        // would show a column that was protected under another name
+  std::vector<Error> problems;        // with their cures; a table with one is not published
   std::vector<Error> warnings;
-  std::string publish;      // the statement that publishes the others; can be empty
-  std::string unpublished;  // an array of their oids
-  std::string snapshot;
+  std::string publish;  // the statement that publishes the others; can be empty
+  std::vector<uint32_t> unpublished;
 };
 
-// Changes nothing.
-async<Result<Survey>> survey_tables(sql::Database& database, const Options& options);
-// The same, after it has run Survey::publish.
-async<Result<Survey>> publish_tables(sql::Database& database, const Options& options);
-sql::Command definition_command(uint32_t table);
-
-async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
-                                 sql::WalRelation relation);
-
-std::string quoted_name(std::string_view name);
-// "(a, b) > ($1::text::integer, $2::text::date)", for the key of `shape`. Empty if it lacks a column.
-std::string compare_key(const Table& table, const Shape& shape, std::string_view sign);
-// The settings under which a statement gives the texts of the stream, and no policy hides a row.
-// Its last column is the snapshot.
-sql::Command text_settings();
+// Changes nothing, and locks none of the tables. With an earlier result as `last` it is cheaper.
+async<Result<Survey>> survey_tables(sql::Database& database, const Options& options,
+                                    const Survey* last = nullptr);
+// The same, after it has run Survey::publish. A table that is locked is left for the next call.
+async<Result<Survey>> publish_tables(sql::Database& database, const Options& options,
+                                     const Survey* last = nullptr);
 
 }  // namespace drom::capture

@@ -13,6 +13,7 @@ struct Sender::Part {
 
   Flight* flight = nullptr;
   std::string topic;
+  int64_t time_ms = 0;  // 0: now
   std::unique_ptr<Error> error;
   size_t outstanding = 0;
   // Of the last record.
@@ -20,6 +21,7 @@ struct Sender::Part {
   int64_t offset = -1;
   int64_t timestamp = -1;
   bool wants_metadata = false;
+  bool sent_alone = false;
 };
 
 // One batch. Lives until nobody waits for it and every report has arrived.

@@ -13,7 +13,7 @@ namespace {
 // Routes have already awaited their sends; remaining records belong to abandoned exchanges.
 constexpr milliseconds kFlush{3000};
 
-class KafkaProducer final : public Producer, public KeptForm {
+class KafkaProducer final : public Producer, public KeptForm, public KeepsSendOrder {
  public:
   KafkaProducer(const Options& options, std::shared_ptr<Sender> sender)
       : options_(options), sender_(std::move(sender)) {}
