@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <utility>
 #include "base/text.hpp"
 #include "connectors/debezium_postgres/drift.hpp"
 #include "connectors/debezium_postgres/record_settings.hpp"
@@ -67,6 +68,11 @@ class Surveyor {
     for (const Listed* table : captured_) take(*table);
     std::ranges::sort(out_.tables, {}, &Listed::name);
     check_patterns();
+    if (std::cmp_greater(std::ranges::count_if(out_.tables, &Listed::partitioned), kNotedMax))
+      warn(
+          "the route has more than " + std::to_string(kNotedMax) +
+              " partitioned tables, so it can miss a partition that is dropped while no process runs",
+          "drop partitions while it runs, or divide the tables among several routes");
     if (options_.streams) check_publication();
   }
 

@@ -2,6 +2,7 @@
 
 #include "base/text.hpp"
 #include "config/guesses.hpp"
+#include "connectors/debezium_postgres/drift.hpp"
 #include "connectors/debezium_postgres/loader.hpp"
 #include "connectors/debezium_postgres/slot.hpp"
 #include "connectors/debezium_postgres/source.hpp"
@@ -97,6 +98,29 @@ async<> examine(BuildContext& context, sql::Database& database, Options options,
 
 std::string in_mib(int64_t bytes) { return std::to_string(bytes >> 20) + " MiB"; }
 
+// Only with truncateBeforeLoad is it known that somebody keeps a copy.
+async<Result<void>> add_last_look(sql::Database& database, const Options& options, LookNote look,
+                                  work::Counts& counts) {
+  if (look.problems > 0 && counts.trouble.empty())
+    counts.trouble = "tables or changes are left out; `drom doctor` names them, with the cures";
+  const std::vector<uint32_t> ids(look.doubted.begin(), look.doubted.end());
+  sql::Command ask{"SELECT name FROM " + options.loads_table() +
+                       " WHERE split_part(stamp, '/', 1) = ANY($1::text::text[]) ORDER BY name",
+                   {oid_array(ids)}};
+  const Result<sql::Rows> names = co_await database.run(std::move(ask));
+  if (!names) co_return names.error();
+  if (names->rows.empty()) co_return Result<void>();
+  const std::string text =
+      "a copy of " +
+      separated(names->rows, ", ", [](const List& row) { return row[0].to_text(); }) +
+      " can differ until it is loaded again";
+  if (options.truncates_before_load && counts.trouble.empty())
+    counts.trouble = text;
+  else
+    counts.note += "; " + text;
+  co_return Result<void>();
+}
+
 }  // namespace
 
 void watch_own_tables(BuildContext& context, sql::Database& database, const Options& options) {
@@ -132,7 +156,7 @@ async<Result<void>> add_slot_status(sql::Database& database, Clock& clock, const
   if (!loading->rows.empty())
     counts.note += "; " + counted(loading->rows.size(), "table") + " to load, first " +
                    loading->rows[0][0].to_text();
-  co_return Result<void>();
+  co_return co_await add_last_look(database, options, LookNote::parse(facts->note), counts);
 }
 
 }  // namespace drom::capture

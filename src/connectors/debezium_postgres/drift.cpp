@@ -10,8 +10,6 @@
 namespace drom::capture {
 namespace {
 
-constexpr size_t kNotedMax = 100;
-
 using Leaves = std::vector<const Listed*>;
 
 void add_column_drift(const Listed& table, const Leaves& leaves, XidRange recent,
@@ -69,6 +67,8 @@ LookNote LookNote::parse(std::string_view text) {
     if (kind == "look") {
       out.loads_table = id;
       out.xid = next();
+      out.last_label = next();
+      out.problems = next();
     }
     if (kind == "p") out.partitions[id] = {next(), next()};
     if (kind == "c") out.created.insert(id);
@@ -78,7 +78,9 @@ LookNote LookNote::parse(std::string_view text) {
 }
 
 std::string LookNote::text() const {
-  std::string out = "look:" + std::to_string(loads_table) + ":" + std::to_string(xid);
+  std::string out = "look";
+  for (const uint32_t number : {loads_table, xid, last_label, problems})
+    out += ":" + std::to_string(number);
   for (const auto& [id, one] : partitions)
     out += " p:" + std::to_string(id) + ":" + std::to_string(one.count) + ":" +
            std::to_string(one.last);
@@ -88,7 +90,8 @@ std::string LookNote::text() const {
   return out;
 }
 
-void LookNote::add_partitions(const Listing& listing, const Listed& table) {
+void LookNote::add(const Listing& listing, const Listed& table) {
+  if (!table.labels.empty()) last_label = std::max(last_label, table.labels.rbegin()->first);
   if (!table.partitioned || partitions.size() == kNotedMax) return;
   Partitions& noted = partitions[table.id];
   for (const Listed* leaf : listing.leaves(table))
@@ -114,6 +117,12 @@ std::vector<std::string> find_drift(const Listing* before, const LookNote& note,
   const Listed* const earlier = before ? before->find(table.id) : nullptr;
   if (earlier ? earlier->key != table.key : recent.contains(table.keyed_by))
     out.emplace_back("its key has changed, so rows were sent under other keys");
+  if (std::ranges::any_of(table.labels, [&](const auto& label) {
+        if (!earlier) return label.first <= note.last_label && recent.contains(label.second);
+        return earlier->labels.contains(label.first) &&
+               earlier->labels.at(label.first) != label.second;
+      }))
+    out.emplace_back("a label of an enum was renamed, which sends no rows");
   const Leaves leaves = now.leaves(table);
   add_column_drift(table, leaves, recent, out);
   if (!table.partitioned) return out;

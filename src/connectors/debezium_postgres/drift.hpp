@@ -22,7 +22,9 @@ struct XidRange {
   uint32_t to = 0;
 };
 
-// What a checkpoint keeps of the last look. It is written often, so each list is cut at 100 tables.
+inline constexpr size_t kNotedMax = 100;
+
+// What a checkpoint keeps of the last look. It is written often, so each list is cut at kNotedMax.
 struct LookNote {
   struct Partitions {
     uint32_t count = 0;
@@ -31,10 +33,12 @@ struct LookNote {
   // A text that is no note gives an empty one.
   static LookNote parse(std::string_view text);
   std::string text() const;
-  void add_partitions(const Listing& listing, const Listed& table);
+  void add(const Listing& listing, const Listed& table);
 
   uint32_t loads_table = 0;  // its oid, which tells a restored dump
   uint32_t xid = 0;          // the look has seen all transactions before it
+  uint32_t last_label = 0;   // the highest oid in pg_enum
+  uint32_t problems = 0;     // for `drom status`
   std::map<uint32_t, Partitions> partitions;
   std::set<uint32_t> created;  // new tables that are not published yet
   std::set<uint32_t> doubted;

@@ -62,7 +62,8 @@ void KnownTables::remember(const Survey& survey) {
   note_ = {};
   note_.loads_table = listing.loads_table;
   note_.xid = static_cast<uint32_t>(outbox::SnapshotFilter(survey.look.snapshot).xmin());
-  for (const Listed* table : survey.tables) note_.add_partitions(listing, *table);
+  for (const Listed* table : survey.tables) note_.add(listing, *table);
+  note_.problems = static_cast<uint32_t>(survey.problems.size() + survey.withheld.size());
   for (const uint32_t id : created_)
     if (const Listed* table = listing.find(id); table && table->captured) note_.created.insert(id);
 }

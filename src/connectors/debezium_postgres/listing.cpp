@@ -21,7 +21,7 @@ constexpr const char* kVersion = R"(SELECT pg_current_snapshot()::text,
         UNION ALL SELECT xmin, indrelid FROM pg_index) AS a
       WHERE attrelid NOT IN (SELECT oid FROM pg_class WHERE relpersistence = 't')
       UNION ALL SELECT xmin FROM pg_namespace UNION ALL SELECT xmin FROM pg_inherits
-      UNION ALL SELECT xmin FROM pg_policy UNION ALL SELECT xmin FROM pg_auth_members
+      UNION ALL SELECT xmin FROM pg_policy UNION ALL SELECT xmin FROM pg_auth_members UNION ALL SELECT xmin FROM pg_enum
       UNION ALL SELECT xmin FROM pg_depend WHERE refclassid = 'pg_publication'::regclass AND refobjid = p.oid) AS x),
     (SELECT ROW(oid, rolsuper, rolinherit) FROM pg_roles WHERE rolname = current_user)),
   quote_ident(current_user), p.oid, concat(CASE WHEN p.pubinsert THEN 'c' END, CASE WHEN p.pubupdate THEN 'u' END,
@@ -70,7 +70,10 @@ constexpr const char* kDetails = R"(SELECT c.oid,
   k.columns::text, NOT k.indimmediate, k.made::text::bigint,
   CASE WHEN c.relfilenode NOT IN (0, c.oid) THEN coalesce((SELECT x.xmin FROM pg_class AS x
     WHERE x.oid = (SELECT min(indexrelid::bigint)::oid FROM pg_index WHERE indrelid = c.oid)), c.xmin)::text::bigint END,
-  (SELECT xmin::text::bigint FROM pg_type WHERE oid = c.reltype)
+  (SELECT xmin::text::bigint FROM pg_type WHERE oid = c.reltype),
+  (SELECT json_object_agg(e.oid, e.xmin::text::bigint) FROM pg_enum AS e WHERE e.enumtypid = ANY(ARRAY(
+    SELECT (SELECT coalesce(nullif(typelem, 0), nullif(typbasetype, 0), oid) FROM pg_type WHERE oid = a.atttypid)
+    FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attnum > 0 AND a.atttypid >= 16384)))
 FROM unnest($1::text::oid[]) AS u JOIN pg_class AS c ON c.oid = u LEFT JOIN LATERAL ({1}) AS k ON true)";
 
 uint32_t id_in(const Value& value) { return static_cast<uint32_t>(sql::integer(value)); }
@@ -114,6 +117,8 @@ void add_details(Listed& table, const List& row) {
   table.keyed_by = later(row[8]);
   table.rewritten_by = later(row[9]);
   table.renamed_by = later(row[10]);
+  if (row[11].is_object())
+    for (const auto& [label, xid] : *row[11].as_object()) table.labels[id_in(label)] = id_in(xid);
 }
 
 async<Result<void>> list_tables(sql::Database& database, const Options& options, const List& head,

@@ -39,6 +39,7 @@ struct Listed {
 
   // Only of captured tables, their partitions, and those that seem detached.
   std::vector<Column> columns;
+  std::map<uint32_t, uint32_t> labels;  // of the enums in its columns: who has written each oid
   bool readable = false, hides_rows = false, has_identity = false;
   std::string generated;  // s or v if its key or identity has a stored or a virtual column
   std::string key;        // the numbers of its columns

@@ -294,6 +294,7 @@ async<Result<void>> Messages::prepare() {
 
 bool Messages::write(RecordPlan& plan, const Content& content, Object& headers, Value& body) {
   const RecordSettings& settings = *options_.records;
+  for (const std::string& name : plan.dropped_headers) headers.erase(name);
   for (auto& [name, form] : plan.headers) {
     std::optional<Value> value = write(form, settings.value, content, headers);
     if (!value) return false;

@@ -37,7 +37,8 @@ RecordSettings records_of(std::map<std::string, std::string> settings,
   return out;
 }
 
-Result<void> read_key_columns(std::string_view text, RecordSettings& out) {
+Result<void> read_key_columns(std::string text, RecordSettings& out) {
+  std::ranges::replace(text, '\n', ' ');
   for (std::string_view columns : fields_of(text, ';')) {
     if (trim(columns).empty()) continue;
     const std::string table(trim(take_field(columns, ':')));

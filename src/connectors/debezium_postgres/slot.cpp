@@ -13,7 +13,7 @@ namespace {
 // checkpoint only when the slot has passed its position.
 constexpr const char* kLastMark = R"(SELECT m.lsn::text, m.s1, m.last_id, m.system,
   m.xmin = (SELECT xmin FROM {0} ORDER BY serial DESC OFFSET 1 LIMIT 1) OR EXISTS (SELECT FROM pg_replication_slots AS s
-    WHERE s.slot_name = m.s1 AND s.confirmed_flush_lsn <= m.lsn AND age(s.catalog_xmin) < age(m.xmin))
+    WHERE s.slot_name = m.s1 AND s.confirmed_flush_lsn <= m.lsn AND age(s.catalog_xmin) < age(m.xmin)), m.s2
 FROM {0} AS m ORDER BY serial DESC LIMIT 1)";
 
 constexpr const char* kLogOfMarks =
@@ -76,6 +76,7 @@ async<Result<SlotFacts>> read_slot(sql::Database& database, const Options& optio
     if (const std::optional<sql::Lsn> lsn = sql::parse_lsn(row[0].raw()))
       out.checkpoint = SlotFacts::Checkpoint{*lsn, outbox::ServerHistory::parse(row[3].raw()),
                                              row[1].raw() != options.slot, row[4] == Value(true)};
+    out.note = row[5].to_text();
     out.checkpoint_time = WallTime(milliseconds(sql::integer(row[2])));
   }
   co_return out;

@@ -10,6 +10,7 @@ namespace drom::capture {
 
 struct SlotFacts : outbox::SlotFacts {
   WallTime checkpoint_time{};  // of the commit at its place
+  std::string note;            // its LookNote
   std::string marks;           // the table of checkpoints, with its schema
   // The reader has no checkpoint, but has entered its tables, as it does before it makes a slot.
   bool has_begun = false;

@@ -61,7 +61,7 @@ struct Draft {
   const Content& content;  // of the first record of its kind; see RecordSettings::routed_by
   std::string topic{};
   Part key{}, value{};
-  std::vector<Part> headers{};
+  std::vector<Part> headers{};  // one without a type stands for a header of the outbox router
   bool dropped = false;
   Part deleted{};  // of a tombstone: the envelope before it, without its row
 };

@@ -39,7 +39,7 @@ std::string SettingsReader::required(const std::string& name) const {
 std::vector<std::string> SettingsReader::list(const std::string& name) const {
   std::vector<std::string> out;
   for (const std::string& one : fields_of<std::string>(text(name), ','))
-    if (!trim(one).empty()) out.emplace_back(trim(one));
+    if (const std::string_view item = trim(one, " \t\r\n"); !item.empty()) out.emplace_back(item);
   return out;
 }
 

@@ -25,6 +25,7 @@ bool has_required_items(const Part& part) {
 
 Result<RecordPlan> make_plan(const Options& options, Draft draft) {
   const RecordSettings& settings = *options.records;
+  const std::vector<Part> headers = draft.headers;
   for (const Transform& transform : settings.transforms)
     if (const Result<void> done = transform(draft); !done) return done.error();
   RecordPlan out;
@@ -42,7 +43,10 @@ Result<RecordPlan> make_plan(const Options& options, Draft draft) {
   Converter plain;
   plain.replaces_null = plain.decimals_as_numbers = settings.has_schemas();
   for (const Part& header : draft.headers)
-    out.headers.emplace_back(header.field, form_of(header, plain));
+    if (!header.type.empty()) out.headers.emplace_back(header.field, form_of(header, plain));
+  for (const Part& header : headers)
+    if (std::ranges::count(draft.headers, header.field, &Part::field) == 0)
+      out.dropped_headers.push_back(header.field);
   if (error) return *error;
   return out;
 }
@@ -193,8 +197,13 @@ Result<RecordPlan*> TableRecords::plan_event(const std::string& topic, bool has_
   // An expanded payload has a schema of its own.
   if (const auto known = plans_.find(kind); known != plans_.end() && !event.expand_json)
     return &known->second;
-  return remember(event.expand_json ? "" : kind, {content, topic, named_column(table.key, content),
-                                                  tombstone ? Part() : event_value(content)});
+  Draft draft{content, topic, named_column(table.key, content),
+              tombstone ? Part() : event_value(content)};
+  draft.headers.emplace_back().field = "id";
+  for (const outbox::PlacedField& one : event.placed)
+    if (one.placement == outbox::PlacedField::Placement::header)
+      draft.headers.emplace_back().field = one.alias;
+  return remember(event.expand_json ? "" : kind, std::move(draft));
 }
 
 Part TableRecords::column(size_t i, From from, const Content& content) const {

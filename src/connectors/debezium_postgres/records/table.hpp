@@ -15,6 +15,7 @@ struct RecordPlan {
   std::string topic;
   Form key, value;
   std::vector<std::pair<std::string, Form>> headers;
+  std::vector<std::string> dropped_headers;
 };
 Result<RecordPlan> make_plan(const Options& options, Draft draft);
 

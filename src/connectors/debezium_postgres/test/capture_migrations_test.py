@@ -51,6 +51,8 @@ class Quick(Migrations):
             self.says("public.first is left out", "public.stock is left out", "a copy of table public.parts can differ")
             self.assertEqual(self.bodies(1), [{"id": n, "n": 0}])
             self.stop_after_loads()
+        self.assertIn("tables or changes are left out", self.drom("status"))
+        self.assertIn("a copy of public.parts can differ", self.drom("status"))
         self.start(tables + ",public.stock", columnExcludeList="public.*.body,public.items.n")
         self.assertEqual(self.bodies(2), [{"id": 1, "n": 1}, {"id": 2, "n": 8}])
 
@@ -143,6 +145,17 @@ class Long(Migrations):
         self.sql("UPDATE drom_capture_shop SET key = 'public.items/Ab'; UPDATE items SET n = 1")  # as release 0.3.0 stores it
         self.start(*route, snapshotMode="no_data")
         self.until(lambda: self.cluster.count("drom_capture_shop") == 2, "the update is held too")
+
+    def test_a_renamed_label_gets_the_warning_and_an_added_one_does_not(self):
+        self.sql("".join(f"CREATE TYPE e{n} AS ENUM ('a'); CREATE TABLE t{n} (id integer PRIMARY KEY, e e{n}{'[]' * n});"
+                         for n in range(3)))
+        self.start("public.t.")
+        self.stop_after_loads()
+        self.sql("ALTER TYPE e0 ADD VALUE 'b'; ALTER TYPE e1 RENAME VALUE 'a' TO 'b'")
+        self.start("public.t.")
+        self.sql("ALTER TYPE e0 ADD VALUE 'c'; ALTER TYPE e2 RENAME VALUE 'a' TO 'b'")
+        self.says("public.t1 can differ from it: a label", "public.t2 can differ from it: a label")
+        self.assertNotIn("public.t0 can differ", self.engine.log())
 
     def test_a_warning_lasts_until_the_table_is_loaded(self):
         self.sql(PARTS)

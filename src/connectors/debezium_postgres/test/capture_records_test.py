@@ -90,6 +90,14 @@ class Records(Capture):
                    "table.fields.additional.placement": "a:header,n:header"}
         self.assertEqual(self.hides("outbox", **columns), ["ä😀"])
 
+    def test_a_transform_drops_headers_of_the_outbox_router_from_a_list_of_several_lines(self):
+        self.sql("CREATE TABLE events (id text PRIMARY KEY, aggregatetype text, aggregateid text, payload text, a text, b text, c text); "
+                 "INSERT INTO events VALUES ('1', 'order', 'k', '{}', 'A', 'B', 'C')")
+        self.start("public.events", 'setBody: { simple: "${header.a}${header.b}${header.c}" }, ' + RECORD, **settings(
+            {"transforms": "d", "transforms.d.type": "org.apache.kafka.connect.transforms.DropHeaders", "transforms.d.headers": "a,\n c"},
+            format="outbox", **{"table.fields.additional.placement": "a:header,b:header,c:header"}))
+        self.assertEqual(self.texts(1)[0][2], "B")
+
     def test_avro_waits_for_the_registry_and_asks_once_for_a_schema(self):
         registry = self.enterContext(Registry())
         registry.incompatible, registry.authorization = True, "Basic " + base64.b64encode(b"me:word").decode()
