@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include <utility>
 #include "base/text.hpp"
 #include "connectors/debezium_postgres/drift.hpp"
 #include "connectors/debezium_postgres/record_settings.hpp"
@@ -68,11 +67,10 @@ class Surveyor {
     for (const Listed* table : captured_) take(*table);
     std::ranges::sort(out_.tables, {}, &Listed::name);
     check_patterns();
-    if (std::cmp_greater(std::ranges::count_if(out_.tables, &Listed::partitioned), kNotedMax))
-      warn(
-          "the route has more than " + std::to_string(kNotedMax) +
-              " partitioned tables, so it can miss a partition that is dropped while no process runs",
-          "drop partitions while it runs, or divide the tables among several routes");
+    if (listing_.loads_table != 0 && !listing_.stores_looks)
+      warn("table " + options_.loads_table() +
+               " lacks two columns, so migrations go unnoticed while no process runs",
+           "a start with createTable adds them if it may; otherwise run: " + options_.looks_ddl());
     if (options_.streams) check_publication();
   }
 
@@ -130,8 +128,21 @@ class Surveyor {
                      generated == "s" && listing_.can_publish_generated
                          ? "run: " + alter() + " SET (publish_generated_columns = stored);"
                          : "give it a primary key of plain columns, and REPLICA IDENTITY DEFAULT");
-    if (published) return out_.tables.push_back(&table);
-    take_unpublished(table);
+    if (!published) return take_unpublished(table);
+    if (const std::string cure = identity_cure(table); !cure.empty())
+      warn("table " + name + " has no replica identity, so its updates and deletes fail", cure);
+    out_.tables.push_back(&table);
+  }
+
+  // Empty if it needs none.
+  std::string identity_cure(const Listed& table) const {
+    std::string out;
+    for (const Listed* leaf : listing_.leaves(table))
+      if (!leaf->has_identity && leaf->logged)
+        out += " ALTER TABLE " + leaf->sql_name + " REPLICA IDENTITY FULL;";
+    return out.empty() || operations_.find_first_of("ud") == kNone
+               ? ""
+               : "add a primary key, or run:" + out;
   }
 
   void take_unpublished(const Listed& table) {
@@ -144,26 +155,26 @@ class Surveyor {
           "the publication tells of table " + name + " under the names of its partitions",
           "name these in tableIncludeList, or run: " + alter() +
               " SET (publish_via_partition_root = true);");
-    std::string cure;
-    for (const Listed* leaf : listing_.leaves(table))
-      if (!leaf->has_identity) cure += " ALTER TABLE " + leaf->sql_name + " REPLICA IDENTITY FULL;";
-    if (!cure.empty() && operations_.find_first_of("ud") != std::string::npos)
+    if (const std::string cure = identity_cure(table); !cure.empty())
       return problem(
           "table " + name +
               " has no replica identity, so its updates and deletes would fail once it is published",
-          "add a primary key, or run:" + cure);
+          cure);
     out_.unpublished.push_back(table.id);
   }
 
-  // Exclusions and masks go by the name of the table, which its rows lose by a RENAME or a DETACH.
+  // Exclusions and masks go by the name of the table, which its rows lose by RENAME, ATTACH or DETACH.
   bool withhold(const Listed& table) {
     const auto known = listing_.known.find(table.id);
     std::vector<std::string> origins;
     if (known != listing_.known.end()) origins.push_back(known->second);
-    if (listing_.known.empty() || (!origins.empty() && origins[0] == table.name)) return false;
+    if (!origins.empty() && origins[0] == table.name) return false;
     for (const Listed* other : protected_)
-      if (detached_by(table, *other) != 0 || (table.renamed_by != 0 && resembles(table, *other)))
+      if (!listing_.known.empty() &&
+          (detached_by(table, *other) != 0 || (table.renamed_by != 0 && resembles(table, *other))))
         origins.push_back(other->name);
+    for (const Listed* leaf : listing_.leaves(table))
+      if (leaf->attached_by != 0 && options_.columns.include.empty()) origins.push_back(leaf->name);
     for (const std::string& origin : origins)
       for (const Listed::Column& column : table.columns) {
         const std::string end = "." + column.name;

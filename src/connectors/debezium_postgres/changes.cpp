@@ -73,7 +73,8 @@ async<Result<void>> Changes::learn(std::shared_ptr<const sql::WalRelation> relat
   if (!withheld && options_.captures(named.schema, named.name)) {
     const Result<Definition> now = co_await read_definition(database_, options_, named.id);
     if (!now) co_return now.error();
-    shape = co_await describe_with_key(database_, options_, std::move(named), *now, xid_);
+    shape = co_await describe_with_key(database_, options_, named, *now, xid_,
+                                       loader_.known().withheld_columns(named));
   }
   if (!shape) co_return shape.error();
   Known& known = tables_[relation->id];

@@ -103,16 +103,14 @@ async<Result<void>> add_last_look(sql::Database& database, const Options& option
                                   work::Counts& counts) {
   if (look.problems > 0 && counts.trouble.empty())
     counts.trouble = "tables or changes are left out; `drom doctor` names them, with the cures";
-  const std::vector<uint32_t> ids(look.doubted.begin(), look.doubted.end());
-  sql::Command ask{"SELECT name FROM " + options.loads_table() +
-                       " WHERE split_part(stamp, '/', 1) = ANY($1::text::text[]) ORDER BY name",
-                   {oid_array(ids)}};
-  const Result<sql::Rows> names = co_await database.run(std::move(ask));
+  const std::string query = "SELECT name FROM " + options.loads_table() +
+                            " AS t WHERE to_jsonb(t) ->> 'doubt' IS NOT NULL ORDER BY name";
+  const Result<sql::Rows> names = co_await database.execute(query, List());
   if (!names) co_return names.error();
   if (names->rows.empty()) co_return Result<void>();
   const std::string text =
-      "a copy of " +
-      separated(names->rows, ", ", [](const List& row) { return row[0].to_text(); }) +
+      "a copy of " + names->rows[0][0].to_text() +
+      (names->rows.size() > 1 ? " and of " + counted(names->rows.size() - 1, "other table") : "") +
       " can differ until it is loaded again";
   if (options.truncates_before_load && counts.trouble.empty())
     counts.trouble = text;

@@ -20,7 +20,7 @@ const char* const kHidesRows = R"((c.relrowsecurity AND row_security_active(c.oi
 
 // The primary key, unless a delete would not have all of its columns.
 const char* const kKeyIndex =
-    R"(SELECT (i.indkey::int2[])[0:i.indnkeyatts - 1] AS columns, i.indimmediate, i.xmin AS made
+    R"(SELECT (i.indkey::int2[])[0:i.indnkeyatts - 1] AS columns, i.indimmediate
   FROM pg_index AS i WHERE i.indrelid = c.oid AND (i.indisreplident OR i.indisprimary AND NOT EXISTS (
     SELECT FROM pg_index AS r WHERE r.indrelid = c.oid AND r.indisreplident
       AND NOT i.indkey::int2[] <@ r.indkey::int2[]))

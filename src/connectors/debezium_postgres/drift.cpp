@@ -12,23 +12,40 @@ namespace {
 
 using Leaves = std::vector<const Listed*>;
 
-void add_column_drift(const Listed& table, const Leaves& leaves, XidRange recent,
-                      std::vector<std::string>& out) {
-  for (const Listed::Column& column : table.columns) {
-    const auto has_new_values = [&](const Listed* leaf) {
-      const auto own = std::ranges::find(leaf->columns, column.name, &Listed::Column::name);
-      return recent.contains(leaf->rewritten_by) || (own != leaf->columns.end() && own->filled);
-    };
-    if (recent.contains(column.altered_by) && std::ranges::any_of(leaves, has_new_values))
-      out.push_back("its column " + column.name + " was added or altered, which sends no rows");
-  }
+constexpr size_t kNotedMax = 100;
+
+bool is_rewritten(const SeenTable& before, const Listed& leaf) {
+  const auto seen = before.leaves.find(leaf.id);
+  return seen == before.leaves.end() ? leaf.rewritten_by != 0 : seen->second.file != leaf.file;
 }
 
-void add_partition_drift(const Listing& now, const Listed& table, const Leaves& leaves,
-                         XidRange recent, std::vector<std::string>& out) {
+// Null if the rows have the values that were sent.
+const char* column_drift(const SeenTable& before, const Listed::Column& column,
+                         const Leaves& leaves) {
+  const auto named = before.columns.find(column.name);
+  if (named != before.columns.end() && named->second.listed.number != column.number)
+    return "has taken the name of another";
+  const bool rewritten =
+      std::ranges::any_of(leaves, [&](const Listed* leaf) { return is_rewritten(before, *leaf); });
+  if (const SeenTable::Column* const seen = before.find(column.number)) {
+    const Listed::Column& then = seen->listed;
+    // Any rewrite alters the row of a filled column.
+    const bool kept = then.altered_by == column.altered_by ||
+                      (then.form == column.form && column.form.find(' ') != kNone);
+    return rewritten && !kept ? "was altered and the table rewritten" : nullptr;
+  }
+  const auto is_filled = [&](const Listed* leaf) {
+    const auto own = std::ranges::find(leaf->columns, column.name, &Listed::Column::name);
+    return own != leaf->columns.end() && own->filled;
+  };
+  return rewritten || std::ranges::any_of(leaves, is_filled) ? "was added" : nullptr;
+}
+
+void add_partition_drift(const SeenTable& before, const Listing& now, const Listed& table,
+                         const Leaves& leaves, XidRange recent, std::vector<std::string>& out) {
   std::map<uint32_t, const Listed*> rewrites;
   for (const Listed* leaf : leaves) {
-    if (recent.contains(leaf->rewritten_by)) rewrites[leaf->rewritten_by] = leaf;
+    if (is_rewritten(before, *leaf)) rewrites[leaf->rewritten_by] = leaf;
     for (const Listed* part = leaf; part && part != &table; part = now.find(part->parent))
       if (recent.contains(part->attached_by))
         out.push_back("partition " + part->name +
@@ -67,35 +84,19 @@ LookNote LookNote::parse(std::string_view text) {
     if (kind == "look") {
       out.loads_table = id;
       out.xid = next();
-      out.last_label = next();
       out.problems = next();
     }
-    if (kind == "p") out.partitions[id] = {next(), next()};
     if (kind == "c") out.created.insert(id);
-    if (kind == "d") out.doubted.insert(id);
   }
   return out;
 }
 
 std::string LookNote::text() const {
   std::string out = "look";
-  for (const uint32_t number : {loads_table, xid, last_label, problems})
-    out += ":" + std::to_string(number);
-  for (const auto& [id, one] : partitions)
-    out += " p:" + std::to_string(id) + ":" + std::to_string(one.count) + ":" +
-           std::to_string(one.last);
-  for (const auto& [kind, ids] : {std::pair(" c:", &created), std::pair(" d:", &doubted)})
-    for (size_t count = 0; const uint32_t id : *ids)
-      if (++count <= kNotedMax) out += kind + std::to_string(id);
+  for (const uint32_t number : {loads_table, xid, problems}) out += ":" + std::to_string(number);
+  for (size_t count = 0; const uint32_t id : created)
+    if (++count <= kNotedMax) out += " c:" + std::to_string(id);
   return out;
-}
-
-void LookNote::add(const Listing& listing, const Listed& table) {
-  if (!table.labels.empty()) last_label = std::max(last_label, table.labels.rbegin()->first);
-  if (!table.partitioned || partitions.size() == kNotedMax) return;
-  Partitions& noted = partitions[table.id];
-  for (const Listed* leaf : listing.leaves(table))
-    noted = {noted.count + 1, std::max(noted.last, leaf->id)};
 }
 
 bool resembles(const Listed& table, const Listed& other) {
@@ -111,39 +112,34 @@ uint32_t detached_by(const Listed& table, const Listed& root) {
   return table.columns.front().altered_by;
 }
 
-std::vector<std::string> find_drift(const Listing* before, const LookNote& note, const Listing& now,
-                                    const Listed& table, XidRange recent) {
+std::vector<std::string> find_drift(const Options& options, const SeenTable& before,
+                                    const Listing& now, const Listed& table, XidRange recent) {
   std::vector<std::string> out;
-  const Listed* const earlier = before ? before->find(table.id) : nullptr;
-  if (earlier ? earlier->key != table.key : recent.contains(table.keyed_by))
+  if (before.id != table.id) return out;
+  if (before.publication_altered_by != now.altered_by)
+    out.emplace_back("the publication was altered, and can have left out changes");
+  if (before.key != table.key)
     out.emplace_back("its key has changed, so rows were sent under other keys");
-  if (std::ranges::any_of(table.labels, [&](const auto& label) {
-        if (!earlier) return label.first <= note.last_label && recent.contains(label.second);
-        return earlier->labels.contains(label.first) &&
-               earlier->labels.at(label.first) != label.second;
-      }))
-    out.emplace_back("a label of an enum was renamed, which sends no rows");
+  for (const auto& [id, hash] : table.labels)
+    if (before.labels.contains(id) && before.labels.at(id) != hash)
+      out.emplace_back("a label of an enum was renamed, which sends no rows");
   const Leaves leaves = now.leaves(table);
-  add_column_drift(table, leaves, recent, out);
+  for (const Listed::Column& column : table.columns)
+    if (const char* const how = column_drift(before, column, leaves);
+        how && options.columns.passes(table.name + "." + column.name))
+      out.push_back("its column " + column.name + " " + how + ", which sends no rows");
   if (!table.partitioned) return out;
-  add_partition_drift(now, table, leaves, recent, out);
+  add_partition_drift(before, now, table, leaves, recent, out);
   std::map<uint32_t, std::string> gone;
-  if (earlier)
-    for (const Listed* leaf : before->leaves(*earlier)) gone[leaf->id] = leaf->name;
+  for (const auto& [id, leaf] : before.leaves) gone[id] = leaf.name;
   for (const uint32_t id : now.detached)
-    if (const Listed* other = now.find(id); other && !(before && before->find(id)) &&
+    if (const Listed* other = now.find(id); other && recent.contains(other->created_by) &&
                                             recent.contains(detached_by(*other, table)) &&
                                             is_likeliest_root(now, *other, table))
       gone[id] = other->name;
   for (const Listed* leaf : leaves) gone.erase(leaf->id);
   for (const auto& [id, name] : gone)
     out.push_back("partition " + name + " was detached or dropped, which sends no deletes");
-  const auto noted = note.partitions.find(table.id);
-  if (!before && gone.empty() && noted != note.partitions.end() &&
-      std::ranges::count_if(leaves, [&](const Listed* leaf) {
-        return leaf->id <= noted->second.last;
-      }) < noted->second.count)
-    out.emplace_back("a partition was dropped, which sends no deletes");
   return out;
 }
 

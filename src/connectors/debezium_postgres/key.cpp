@@ -65,7 +65,7 @@ bool is_exact(const RowKey& key) {
 
 async<Result<ShapePtr>> describe_with_key(sql::Database& database, const Options& options,
                                           sql::WalRelation relation, const Definition& now,
-                                          uint32_t xid) {
+                                          uint32_t xid, std::set<std::string> withheld) {
   RowKey key = choose_key(relation, now, xid);
   // Release 0.3.0 holds a change under its exact key, and later ones must queue behind it.
   if (!is_exact(key)) {
@@ -76,7 +76,8 @@ async<Result<ShapePtr>> describe_with_key(sql::Database& database, const Options
     if (!held) co_return held.error();
     for (const List& row : held->rows) key.held.insert(row[0].to_text());
   }
-  co_return co_await describe(database, options, std::move(relation), std::move(key));
+  co_return co_await describe(database, options, std::move(relation), std::move(key),
+                              std::move(withheld));
 }
 
 std::string exact_key(const Shape& shape, const List& row) {

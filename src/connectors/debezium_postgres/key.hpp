@@ -23,7 +23,8 @@ struct RowKey {
 async<Result<std::shared_ptr<const Shape>>> describe_with_key(sql::Database& database,
                                                               const Options& options,
                                                               sql::WalRelation relation,
-                                                              const Definition& now, uint32_t xid);
+                                                              const Definition& now, uint32_t xid,
+                                                              std::set<std::string> withheld);
 
 // The table and the texts of the key.
 std::string exact_key(const Shape& shape, const List& row);

@@ -21,11 +21,10 @@ bool was_always_published(const Listed& table) { return table.covered && table.r
 async<Result<void>> KnownTables::review(const Survey& survey, sql::Command guard, bool inherited) {
   const Look& look = survey.look;
   bool changed = look.listing != survey_.look.listing;
-  if (!changed) {  // an operator can have deleted a row
-    const std::string query = "SELECT count(*) FROM " + options_.loads_table();
-    const Result<sql::Rows> count = co_await database_.execute(query, List());
-    if (!count) co_return count.error();
-    changed = sql::integer(count->rows.at(0).at(0)) != std::ssize(entries_);
+  if (survey_.look.listing) {
+    const Result<bool> deleted = co_await read_edits();
+    if (!deleted) co_return deleted.error();
+    changed = changed || *deleted;
   }
   if (changed) {
     if (note_.loads_table != look.listing->loads_table) note_ = {};
@@ -42,6 +41,41 @@ async<Result<void>> KnownTables::review(const Survey& survey, sql::Command guard
   co_return Result<void>();
 }
 
+// An operator can dismiss a doubt, or delete a row. True for the latter.
+async<Result<bool>> KnownTables::read_edits() {
+  const bool comparable = survey_.look.listing->stores_looks && unstored_.empty();
+  const std::string query =
+      std::string("SELECT count(*), ") +
+      (comparable ? "json_object_agg(name, 0) FILTER (WHERE doubt IS NOT NULL)" : "0") + " FROM " +
+      options_.loads_table();
+  const Result<sql::Rows> found = co_await database_.execute(query, List());
+  if (!found) co_return found.error();
+  const List& row = found->rows.at(0);
+  if (comparable)
+    std::erase_if(doubts_, [names = row[1].as_object()](const auto& one) {
+      return !names || !names->find(one.first);
+    });
+  co_return sql::integer(row[0]) != std::ssize(entries_);
+}
+
+// After the first review, this object is ahead of `seen` and `doubt`.
+async<Result<KnownTables::Entries>> KnownTables::read_entries(const Listing& listing) {
+  const bool first = !survey_.look.listing;
+  const std::string query = std::string("SELECT name, stamp, xmin::text::bigint, ") +
+                            (first && listing.stores_looks ? "seen, doubt" : "NULL, NULL") +
+                            " FROM " + options_.loads_table();
+  const Result<sql::Rows> found = co_await database_.execute(query, List());
+  if (!found) co_return found.error();
+  Entries out;
+  for (const List& row : found->rows) {
+    const std::string name = row[0].to_text();
+    out[name] = {row[1].to_text(), static_cast<uint32_t>(sql::integer(row[2])), false,
+                 entries_.contains(name) ? entries_[name].seen : SeenTable::parse(row[3].raw())};
+    if (!row[4].is_null()) doubt(name, row[4].to_text());
+  }
+  co_return out;
+}
+
 // The checkpoints of release 0.3.0 have no note.
 XidRange KnownTables::since_last_look(const Look& look) const {
   XidRange out{note_.xid, static_cast<uint32_t>(outbox::SnapshotFilter(look.snapshot).xmax()) +
@@ -53,26 +87,39 @@ XidRange KnownTables::since_last_look(const Look& look) const {
 
 void KnownTables::remember(const Survey& survey) {
   const Listing& listing = *survey.look.listing;
-  for (const uint32_t id : note_.doubted)
-    if (const Listed* table = survey.find(id); table && !doubts_.contains(table->name))
-      doubt(table->name, "it was not loaded after an earlier warning");
   survey_ = survey;
   due_.clear();
   std::erase_if(doubts_, [&](const auto& one) { return !survey.find(one.first); });
   note_ = {};
   note_.loads_table = listing.loads_table;
   note_.xid = static_cast<uint32_t>(outbox::SnapshotFilter(survey.look.snapshot).xmin());
-  for (const Listed* table : survey.tables) note_.add(listing, *table);
   note_.problems = static_cast<uint32_t>(survey.problems.size() + survey.withheld.size());
   for (const uint32_t id : created_)
     if (const Listed* table = listing.find(id); table && table->captured) note_.created.insert(id);
 }
 
-std::string KnownTables::note() const {
-  LookNote out = note_;
-  for (const auto& [name, reasons] : doubts_)
-    if (const Listed* table = survey_.find(name)) out.doubted.insert(table->id);
-  return out.text();
+Value KnownTables::doubt_of(const std::string& table) const {
+  const auto at = doubts_.find(table);
+  return at == doubts_.end() ? Value() : Value(*at->second.begin());
+}
+
+uint64_t KnownTables::add_unstored(std::vector<sql::Command>& out) const {
+  if (unstored_.empty() || !survey_.look.listing || !survey_.look.listing->stores_looks) return 0;
+  List rows;
+  for (const auto& [name, serial] : unstored_)
+    if (const auto at = entries_.find(name); at != entries_.end())
+      rows.emplace_back(List{name, at->second.stamp, at->second.seen.text(), doubt_of(name)});
+  out.push_back(
+      {"UPDATE " + options_.loads_table() +
+           " SET seen = e ->> 2, doubt = e ->> 3 FROM jsonb_array_elements($1::text::jsonb) AS e "
+           "WHERE name = e ->> 0 AND stamp = e ->> 1",
+       {to_json(std::move(rows))}});
+  return serial_;
+}
+
+void KnownTables::stored(uint64_t serial) {
+  if (serial != 0)
+    std::erase_if(unstored_, [serial](const auto& one) { return one.second <= serial; });
 }
 
 // The rows of a table that was created while the route existed are changes, and no old data.
@@ -85,12 +132,11 @@ bool KnownTables::needs_load(const Listed& table) const {
 async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard, bool inherited,
                                        XidRange recent) {
   const std::string loads = options_.loads_table();
-  const std::string query = "SELECT name, stamp, xmin::text::bigint FROM " + loads;
-  const Result<sql::Rows> found = co_await database_.execute(query, List());
+  const Listing& listing = *survey.look.listing;
+  Result<Entries> found = co_await read_entries(listing);
   if (!found) co_return found.error();
-  Entries stored;
-  for (const List& row : found->rows)
-    stored[row[0].to_text()] = {row[1].to_text(), static_cast<uint32_t>(sql::integer(row[2]))};
+  Entries& stored = *found;
+  report(survey, stored, inherited, recent);  // first, so that a crash loses no warning
   Entries wanted;
   const uint32_t now = recent.to - kXidsDuringLookMax;
   // The row under its former name keeps a renamed table withheld.
@@ -101,28 +147,36 @@ async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard,
   for (const auto& [name, entry] : stored)
     if (!wanted.contains(name) || wanted[name].stamp != entry.stamp) gone.emplace_back(name);
   List added;
+  std::vector<std::string> altered;
   for (auto& [name, entry] : wanted) {
     const Listed* const table = survey.find(name);
-    if (!stored.contains(name) || stored[name].stamp != entry.stamp)
-      added.emplace_back(List{name, entry.stamp, table && !inherited && needs_load(*table)});
-    else
-      entry = entries_.contains(name) && entries_[name].stamp == entry.stamp ? entries_[name]
-                                                                             : stored[name];
+    const Entry& before = stored[name];
+    if (before.stamp == entry.stamp)
+      entry =
+          entries_.contains(name) && entries_[name].stamp == entry.stamp ? entries_[name] : before;
+    entry.seen = table ? before.seen.next(listing, *table) : before.seen;
+    if (before.stamp != entry.stamp)
+      added.emplace_back(List{name, entry.stamp, table && !inherited && needs_load(*table),
+                              entry.seen.text(), doubt_of(name)});
+    if (!listing.stores_looks ||
+        (before.stamp == entry.stamp && entry.seen.text() != before.seen.text()))
+      altered.push_back(name);
   }
-  report(survey, stored, inherited, recent);  // first, so that a crash loses no warning
   std::vector<sql::Command> commands;
   commands.push_back(std::move(guard));
   commands.push_back({"DELETE FROM " + loads +
                           " WHERE name IN (SELECT jsonb_array_elements_text($1::text::jsonb))",
                       {to_json(std::move(gone))}});
-  commands.push_back(
-      {"INSERT INTO " + loads +
-           " (name, stamp, requested) SELECT e ->> 0, e ->> 1, CASE e ->> 2 WHEN 'true' THEN now() END "
-           "FROM jsonb_array_elements($1::text::jsonb) AS e ON CONFLICT DO NOTHING",
-       {to_json(std::move(added))}});
+  commands.push_back({"INSERT INTO " + loads + " (name, stamp, requested" +
+                          (listing.stores_looks ? ", seen, doubt" : "") +
+                          ") SELECT e ->> 0, e ->> 1, CASE e ->> 2 WHEN 'true' THEN now() END" +
+                          (listing.stores_looks ? ", e ->> 3, e ->> 4" : "") +
+                          " FROM jsonb_array_elements($1::text::jsonb) AS e ON CONFLICT DO NOTHING",
+                      {to_json(std::move(added))}});
   const Result<std::vector<sql::Rows>> done = co_await database_.execute_all(std::move(commands));
   if (!done) co_return done.error();
   entries_ = std::move(wanted);
+  for (const std::string& name : altered) unstored_[name] = ++serial_;
   std::erase_if(created_, [&](uint32_t id) {
     const Listed* const table = survey.look.listing->find(id);
     return !table || table->parent != 0 || survey.find(id);
@@ -149,11 +203,10 @@ void KnownTables::report(const Survey& survey, const Entries& stored, bool inher
               "it is new to the route, and snapshotMode leaves out the rows that it has");
     } else if (returns || known->second.stamp != survey.stamp(*table)) {
       if (!options_.truncates_before_load || !needs_load(*table))
-        doubt(table->name, "it was replaced, or has left the publication for a while");
+        doubt(table->name, "it was replaced, or published anew");
     } else if (!options_.router) {  // nobody keeps a copy of an outbox
-      for (const std::string& why :
-           find_drift(survey_.look.listing.get(), note_, *survey.look.listing, *table,
-                      recent.after(table->published_by)))
+      for (const std::string& why : find_drift(options_, known->second.seen, *survey.look.listing,
+                                               *table, recent.after(table->published_by)))
         doubt(table->name, why);
     }
   }
@@ -162,7 +215,7 @@ void KnownTables::report(const Survey& survey, const Entries& stored, bool inher
 bool KnownTables::is_behind(const sql::WalRelation& relation, uint32_t xid) const {
   if (!survey_.look.listing) return true;
   const Listed* const table = survey_.look.listing->find(relation.id);
-  if (table && is_name_of(relation, *table)) return false;
+  if (table && is_name_of(relation, *table) && table->has_columns(relation.columns)) return false;
   return ((table && table->captured) || options_.captures(relation.schema, relation.name)) &&
          !outbox::SnapshotFilter(survey_.look.snapshot).contains(xid);
 }
@@ -188,14 +241,43 @@ bool KnownTables::withholds(const sql::WalRelation& relation) const {
          !entries_.contains(relation.schema + "." + relation.name);
 }
 
+std::set<std::string> KnownTables::withheld_columns(const sql::WalRelation& relation) {
+  std::set<std::string> out;
+  const auto entry = entries_.find(relation.schema + "." + relation.name);
+  if (entry == entries_.end()) return out;
+  const std::string& table = entry->first;
+  const SeenTable& seen = entry->second.seen;
+  for (const std::string& column : relation.columns) {
+    const std::string origin = seen.protected_origin(options_, table, column);
+    if (origin.empty()) continue;
+    out.insert(column);
+    const std::string name = (table + ".").append(column);
+    const std::string what =
+        ("column " + name)
+            .append(" is left out, because it can be the excluded or masked column ")
+            .append(origin)
+            .append(" under another name");
+    if (!seen.columns.contains(column))
+      doubt(table, what);
+    else if (withheld_columns_.insert(name).second)
+      log_.warn(
+          options_.uri,
+          Error(ErrorKind::config, what,
+                "exclude or mask the new name too; to send it, remove the setting for the old one")
+              .message());
+  }
+  return out;
+}
+
 void KnownTables::load_begins(const std::string& table) {
   due_.erase(table);
-  doubts_.erase(table);
+  if (doubts_.erase(table) > 0) unstored_[table] = ++serial_;
 }
 
 void KnownTables::doubt(const std::string& table, const std::string& why) {
   if (options_.truncates_before_load && due_.contains(table)) return;
   if (!doubts_[table].insert(why).second) return;
+  unstored_[table] = ++serial_;
   std::string literal;
   for (const char c : table) literal.append(c == '\'' ? 2 : 1, c);
   const Error warning(ErrorKind::data, "a copy of table " + table + " can differ from it: " + why,

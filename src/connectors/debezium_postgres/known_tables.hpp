@@ -18,8 +18,12 @@ class KnownTables {
       : database_(database), log_(log), options_(options) {}
 
   // What a checkpoint stores, and what a later reader resumes with before its first review.
-  std::string note() const;
+  std::string note() const { return note_.text(); }
   void resume(std::string_view note) { note_ = LookNote::parse(note); }
+
+  // Adds what the checkpoint with that note writes to the tables' rows. Give the result to stored().
+  uint64_t add_unstored(std::vector<sql::Command>& out) const;
+  void stored(uint64_t serial);
 
   // `guard` fences the writes. `inherited`: another reader has loaded the new tables.
   async<Result<void>> review(const Survey& survey, sql::Command guard, bool inherited);
@@ -29,6 +33,8 @@ class KnownTables {
   // The table that a change in `xid` belongs to, if it had another name only for a while.
   const Listed* table_of(const sql::WalRelation& relation, uint32_t xid);
   bool withholds(const sql::WalRelation& relation) const;
+  // Those that are left out, because they can be an excluded or masked column under another name.
+  std::set<std::string> withheld_columns(const sql::WalRelation& relation);
 
   // Warns that a copy of `table` can differ, once for each reason until load_begins().
   void doubt(const std::string& table, const std::string& why);
@@ -41,11 +47,15 @@ class KnownTables {
     std::string stamp;
     uint32_t since = 0;   // the table has had its name for us from this transaction on
     bool is_new = false;  // and not before
+    SeenTable seen{};
   };
   using Entries = std::map<std::string, Entry>;
 
   async<Result<void>> enter(const Survey& survey, sql::Command guard, bool inherited,
                             XidRange recent);
+  async<Result<Entries>> read_entries(const Listing& listing);
+  async<Result<bool>> read_edits();
+  Value doubt_of(const std::string& table) const;
   XidRange since_last_look(const Look& look) const;
   void remember(const Survey& survey);
   bool needs_load(const Listed& table) const;
@@ -61,6 +71,9 @@ class KnownTables {
   std::set<std::string> left_;  // names that the route has had, and has no more
   std::set<std::string> due_;   // their loads have not begun
   std::map<std::string, std::set<std::string>> doubts_;
+  std::map<std::string, uint64_t> unstored_;  // by table: serial_ of its last change
+  uint64_t serial_ = 0;
+  std::set<std::string> withheld_columns_;  // that the log has named
 };
 
 }  // namespace drom::capture

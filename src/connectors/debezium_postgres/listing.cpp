@@ -27,7 +27,8 @@ constexpr const char* kVersion = R"(SELECT pg_current_snapshot()::text,
   quote_ident(current_user), p.oid, concat(CASE WHEN p.pubinsert THEN 'c' END, CASE WHEN p.pubupdate THEN 'u' END,
     CASE WHEN p.pubdelete THEN 'd' END, CASE WHEN p.pubtruncate THEN 't' END),
   p.pubviaroot, current_setting('server_version_num')::integer, to_jsonb(p) ->> 'pubgencols' = 's', p.puballtables,
-  (SELECT t::oid FROM to_regclass($3::text) AS t WHERE has_table_privilege(t, 'SELECT'))
+  (SELECT t::oid FROM to_regclass($3::text) AS t WHERE has_table_privilege(t, 'SELECT')), p.xmin::text::bigint,
+  EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass($3::text) AND attname = 'doubt')
 FROM (SELECT) AS one LEFT JOIN pg_publication AS p ON p.pubname = $1::text)";
 
 constexpr const char* kNoCompiler = "SELECT set_config('jit', 'off', true)";
@@ -58,7 +59,8 @@ constexpr const char* kParents =
 
 // A rewrite also replaces the indexes, whose rows of pg_class change for fewer other reasons.
 constexpr const char* kDetails = R"(SELECT c.oid,
-  (SELECT json_agg(json_build_array(attname, xmin::text::bigint, atthasmissing) ORDER BY attnum)
+  (SELECT json_agg(json_build_array(attname, xmin::text::bigint, atthasmissing, attnum, concat_ws(' ', atttypid || '/' || atttypmod,
+      (SELECT d.oid FROM pg_attrdef AS d WHERE atthasdef AND adrelid = attrelid AND adnum = attnum))) ORDER BY attnum)
     FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
   has_schema_privilege(c.relnamespace, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT'), {0},
   c.relreplident = 'f' OR EXISTS (SELECT FROM pg_index AS i WHERE i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
@@ -67,11 +69,11 @@ constexpr const char* kDetails = R"(SELECT c.oid,
     WHERE a.attrelid = c.oid AND a.attnum > 0 AND a.attgenerated <> '' AND NOT a.attisdropped
     AND (c.relreplident = 'f' AND current_setting('server_version_num')::integer >= 180000 OR EXISTS (SELECT FROM pg_index AS i
       WHERE i.indrelid = c.oid AND (i.indisprimary OR i.indisreplident) AND a.attnum = ANY(i.indkey)))),
-  k.columns::text, NOT k.indimmediate, k.made::text::bigint,
+  k.columns::text, NOT k.indimmediate, c.relfilenode,
   CASE WHEN c.relfilenode NOT IN (0, c.oid) THEN coalesce((SELECT x.xmin FROM pg_class AS x
     WHERE x.oid = (SELECT min(indexrelid::bigint)::oid FROM pg_index WHERE indrelid = c.oid)), c.xmin)::text::bigint END,
   (SELECT xmin::text::bigint FROM pg_type WHERE oid = c.reltype),
-  (SELECT json_object_agg(e.oid, e.xmin::text::bigint) FROM pg_enum AS e WHERE e.enumtypid = ANY(ARRAY(
+  (SELECT json_object_agg(e.oid, hashtext(e.enumlabel::text)) FROM pg_enum AS e WHERE e.enumtypid = ANY(ARRAY(
     SELECT (SELECT coalesce(nullif(typelem, 0), nullif(typbasetype, 0), oid) FROM pg_type WHERE oid = a.atttypid)
     FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attnum > 0 AND a.atttypid >= 16384)))
 FROM unnest($1::text::oid[]) AS u JOIN pg_class AS c ON c.oid = u LEFT JOIN LATERAL ({1}) AS k ON true)";
@@ -106,7 +108,8 @@ void add_details(Listed& table, const List& row) {
   if (row[1].is_list())
     for (const Value& entry : *row[1].as_list()) {
       const List& column = *entry.as_list();
-      table.columns.push_back({column[0].to_text(), later(column[1]), is_true(column[2])});
+      table.columns.push_back({column[0].to_text(), later(column[1]), is_true(column[2]),
+                               id_in(column[3]), column[4].to_text()});
     }
   table.readable = is_true(row[2]);
   table.hides_rows = is_true(row[3]);
@@ -114,11 +117,11 @@ void add_details(Listed& table, const List& row) {
   table.generated = row[5].to_text();
   table.key = row[6].to_text();
   table.deferrable = is_true(row[7]);
-  table.keyed_by = later(row[8]);
+  table.file = id_in(row[8]);
   table.rewritten_by = later(row[9]);
   table.renamed_by = later(row[10]);
   if (row[11].is_object())
-    for (const auto& [label, xid] : *row[11].as_object()) table.labels[id_in(label)] = id_in(xid);
+    for (const auto& [label, hash] : *row[11].as_object()) table.labels[id_in(label)] = id_in(hash);
 }
 
 async<Result<void>> list_tables(sql::Database& database, const Options& options, const List& head,
@@ -180,6 +183,10 @@ bool Listed::has_column(const std::string& column) const {
   return std::ranges::count(columns, column, &Column::name) > 0;
 }
 
+bool Listed::has_columns(const std::vector<std::string>& names) const {
+  return std::ranges::all_of(names, [this](const std::string& one) { return has_column(one); });
+}
+
 const Listed* Listing::find(uint32_t id) const {
   const auto at = tables.find(id);
   return at == tables.end() ? nullptr : &at->second;
@@ -218,6 +225,8 @@ async<Result<Look>> look_at_catalog(sql::Database& database, const Options& opti
   listing->publishes_generated =
       head[4].is_null() ? listing->can_publish_generated : is_true(head[8]);
   listing->loads_table = id_in(head[10]);
+  listing->altered_by = id_in(head[11]);
+  listing->stores_looks = is_true(head[12]);
   Result<void> listed = co_await list_tables(database, options, head, *listing);
   if (listed) listed = co_await list_details(database, *listing);
   if (!listed) co_return listed.error();

@@ -18,9 +18,13 @@ struct Listed {
   struct Column {
     std::string name;
     uint32_t altered_by = 0;
-    bool filled = false;  // it was added with a default
+    bool filled = false;  // it was added with a default, and the table was not rewritten since
+    uint32_t number = 0;
+    std::string
+        form{};  // its type, and behind a space the oid of its default, which ALTER TYPE renews
   };
   bool has_column(const std::string& column) const;
+  bool has_columns(const std::vector<std::string>& names) const;
 
   uint32_t id = 0;
   std::string schema, table;
@@ -39,12 +43,12 @@ struct Listed {
 
   // Only of captured tables, their partitions, and those that seem detached.
   std::vector<Column> columns;
-  std::map<uint32_t, uint32_t> labels;  // of the enums in its columns: who has written each oid
+  std::map<uint32_t, uint32_t> labels;  // of the enums in its columns: a hash for each oid
   bool readable = false, hides_rows = false, has_identity = false;
   std::string generated;  // s or v if its key or identity has a stored or a virtual column
   std::string key;        // the numbers of its columns
   bool deferrable = false;
-  uint32_t keyed_by = 0;
+  uint32_t file = 0;
   uint32_t rewritten_by = 0;  // or truncated
   uint32_t renamed_by = 0;    // or given to another owner
 };
@@ -60,9 +64,11 @@ struct Listing {
   std::string user;                // quoted
   std::string publication;         // its oid; empty if there is none
   std::string operations;          // that it publishes, of c, u, d and t
+  uint32_t altered_by = 0;         // its options
   bool via_root = true;
   bool can_publish_generated = false, publishes_generated = false;
   uint32_t loads_table = 0;               // its oid
+  bool stores_looks = false;              // it has the columns `seen` and `doubt`
   std::map<uint32_t, std::string> known;  // the names under which that has the tables
 };
 

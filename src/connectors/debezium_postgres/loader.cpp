@@ -99,7 +99,8 @@ std::string row_key(const Shape& shape, const List& row) {
 
 std::string loads_ddl(const Options& options) {
   return "CREATE TABLE IF NOT EXISTS " + options.loads_table() +
-         " (\n  name text PRIMARY KEY,\n  stamp text NOT NULL,\n  requested timestamptz,\n  begun timestamptz,\n  position text\n);\n";
+         " (\n  name text PRIMARY KEY,\n  stamp text NOT NULL,\n  requested timestamptz,\n  begun timestamptz,\n  position text\n);\n" +
+         options.looks_ddl() + "\n";
 }
 
 sql::Command request_loads(const Options& options) {
@@ -198,8 +199,9 @@ async<Result<void>> Loader::advance_one(const Listing& listing, const Listed& ta
 async<Result<void>> Loader::define(const Listed& table, Load& load) {
   Result<Definition> now = co_await read_definition(database_, options_, table.id);
   if (!now) co_return now.error();
-  if (now->relation.schema != table.schema || now->relation.name != table.table)
-    co_return Error(ErrorKind::transient, "it has just been renamed or dropped");
+  if (now->relation.schema != table.schema || now->relation.name != table.table ||
+      !table.has_columns(now->relation.columns))
+    co_return Error(ErrorKind::transient, "it has just been altered or dropped");
   if (now->hides_rows)
     co_return Error(ErrorKind::denied, "row-level security can hide its rows",
                     "give the reader's role BYPASSRLS, or a policy USING (true)");
@@ -216,7 +218,8 @@ async<Result<void>> Loader::define(const Listed& table, Load& load) {
       co_return Error(ErrorKind::transient, "its publication has just been altered");
     load.filter = read->results[0].rows[0][0].to_text();
   }
-  Result<ShapePtr> shape = co_await describe_with_key(database_, options_, now->relation, *now, 0);
+  Result<ShapePtr> shape = co_await describe_with_key(database_, options_, now->relation, *now, 0,
+                                                      known_.withheld_columns(now->relation));
   if (!shape) co_return shape.error();
   if (load.shape && !orders_alike(*load.shape, **shape)) load.position.clear();
   load.shape = std::move(*shape);

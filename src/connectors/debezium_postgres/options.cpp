@@ -245,7 +245,12 @@ bool Options::captures(const std::string& schema, const std::string& name) const
 }
 
 bool Options::protects(const std::string& column) const {
-  return !columns.passes(column) ||
+  return !columns.passes(column) || excludes_or_masks(column);
+}
+
+bool Options::excludes_or_masks(const std::string& column) const {
+  return std::ranges::any_of(columns.exclude,
+                             [&](const NameFilter::Pattern& one) { return one.matches(column); }) ||
          std::ranges::any_of(records->masks,
                              [&](const ColumnMask& mask) { return mask.columns.passes(column); });
 }

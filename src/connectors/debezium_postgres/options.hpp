@@ -48,9 +48,16 @@ struct Options {
   bool captures(const std::string& schema, const std::string& name) const;
   // Whether SCHEMA.TABLE.COLUMN is left out, masked, hashed or truncated.
   bool protects(const std::string& column) const;
+  // The same, but not if columnIncludeList merely lacks it.
+  bool excludes_or_masks(const std::string& column) const;
   bool skips(char operation) const { return skipped.find(operation) != std::string::npos; }
   std::string marks() const { return table + "_mark"; }
   std::string loads_table() const { return table + "_tables"; }
+  // Release 0.3.0 has made that table without these columns.
+  std::string looks_ddl() const {
+    return "ALTER TABLE " + loads_table() +
+           " ADD IF NOT EXISTS seen text, ADD IF NOT EXISTS doubt text;";
+  }
 
   std::string uri;
   Location where;

@@ -60,7 +60,8 @@ std::string topic_of(std::string name) {
 }  // namespace
 
 async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
-                                 sql::WalRelation relation, RowKey key) {
+                                 sql::WalRelation relation, RowKey key,
+                                 std::set<std::string> withheld) {
   std::vector<sql::Command> commands;
   const auto text_of = [](unsigned oid) { return std::to_string(oid); };
   commands.push_back({kTypes, {"{" + separated(relation.types, ",", text_of) + "}"}});
@@ -92,11 +93,13 @@ async<Result<ShapePtr>> describe(sql::Database& database, const Options& options
     type.modifier = std::max(type.modifier, relation.modifiers[i]);
     if (type.oid == kMoney) type.modifier = static_cast<int32_t>(sql::integer(facts[1]));
     shape->columns.push_back(
-        {name, relation.types[i], type, options.columns.passes(shape->name + "." + name)});
+        {name, relation.types[i], type,
+         !withheld.contains(name) && options.columns.passes(shape->name + "." + name)});
   }
   shape->key = key.columns;
   shape->row_key = std::move(key);
   shape->relation = relation;
+  shape->withheld = std::move(withheld);
   const sql::Rows none;
   std::vector<ColumnFacts> columns;
   for (const Shape::Column& column : shape->columns)

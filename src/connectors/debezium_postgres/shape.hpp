@@ -29,12 +29,14 @@ struct Shape {
   std::shared_ptr<TableRecords> records;
   std::vector<Column> columns;
   std::vector<size_t> key;
-  RowKey row_key;             // with the same columns
-  sql::WalRelation relation;  // of which this was made
+  std::set<std::string> withheld;  // columns that are not shown, although the options let them pass
+  RowKey row_key;                  // with the same columns
+  sql::WalRelation relation;       // of which this was made
 };
 using ShapePtr = std::shared_ptr<const Shape>;
 
 async<Result<ShapePtr>> describe(sql::Database& database, const Options& options,
-                                 sql::WalRelation relation, RowKey key);
+                                 sql::WalRelation relation, RowKey key,
+                                 std::set<std::string> withheld);
 
 }  // namespace drom::capture

@@ -167,7 +167,8 @@ async<Result<void>> carry_out(sql::Database& database, Log& log, const Options& 
     log.warn(
         options.uri,
         "replication slot " + options.slot +
-            " goes on after a failover or recovery; if that has undone changes that were sent, load the tables again");
+            " goes on after a failover or recovery; if that has undone changes that were sent, empty the copy and load it again: " +
+            request_loads(options).sql + ";");
   if (plan.reloads) {
     log.error(options.uri, gap_error(options, facts, plan.gap, plan.unusable).what +
                                "; all tables are loaded again");

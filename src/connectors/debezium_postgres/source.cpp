@@ -71,7 +71,7 @@ class CaptureSource final : public outbox::LogSource {
     }
     Result<Survey> survey = co_await publish_tables(database_, options_);
     if (!survey) co_return survey.error();
-    if (survey->problems.empty()) co_return co_await prepare_tables();
+    if (survey->problems.empty()) co_return co_await prepare_tables(*survey->look.listing);
     Error all = survey->problems.front();
     for (size_t i = 1; i < survey->problems.size(); ++i)
       all.hint += "\nalso: " + survey->problems[i].message();
@@ -112,7 +112,12 @@ class CaptureSource final : public outbox::LogSource {
       mark.system = history_;
       mark.last_id = one.time.time_since_epoch() / milliseconds(1);
     }
-    if (loader_ && generation_ == checkpoints_.generation()) mark.s2 = loader_->known().note();
+    const int64_t generation = generation_;
+    uint64_t looks = 0;
+    if (loader_ && trip.serial != 0 && generation == checkpoints_.generation()) {
+      mark.s2 = loader_->known().note();
+      looks = loader_->known().add_unstored(progress);
+    }
     for (Hold& hold : trip.holds) prepare_to_hold(hold.columns);
     trip.read = 0;
     sql::Rows unused;
@@ -121,6 +126,7 @@ class CaptureSource final : public outbox::LogSource {
     if (!answer.ok || trip.serial == 0) co_return answer;
     for (; !passed_.empty() && passed_.front().serial <= serial; passed_.pop_front())
       unsettled_bytes_ -= passed_.front().bytes;
+    if (loader_ && generation == generation_) loader_->known().stored(looks);
     if (reader_.stored(mark.place.lsn)) stream_->confirm(mark.place.lsn);
     stored_ = std::move(mark);
     alarm_->ring();
@@ -175,7 +181,14 @@ class CaptureSource final : public outbox::LogSource {
   }
 
  private:
-  async<Result<void>> prepare_tables() {
+  async<Result<void>> prepare_tables(const Listing& listing) {
+    if (options_.create_table && listing.loads_table != 0 && !listing.stores_looks) {
+      std::vector<sql::Command> commands;
+      commands.push_back({"SELECT set_config('lock_timeout', '2s', true)", {}});
+      commands.push_back({options_.looks_ddl(), {}});
+      // The reader works without the columns, and its survey warns.
+      [[maybe_unused]] const auto added = co_await database_.execute_all(std::move(commands));
+    }
     Result<bool> there = co_await sql::table_exists(database_, options_.loads_table());
     if (!there) co_return there.error();
     if (*there) co_return Result<void>();

@@ -131,8 +131,8 @@ async<Result<void>> ToastReader::retype(const Asked& asked) {
   }
   if (!relation) co_return Result<void>();
   if (retyped_from_ != change.shape || retyped_->relation.types != relation->types) {
-    Result<ShapePtr> shape =
-        co_await describe(database_, options_, *relation, change.shape->row_key);
+    Result<ShapePtr> shape = co_await describe(database_, options_, *relation,
+                                               change.shape->row_key, change.shape->withheld);
     if (!shape) co_return shape.error();
     retyped_from_ = change.shape;
     retyped_ = std::move(*shape);

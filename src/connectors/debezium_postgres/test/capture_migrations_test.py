@@ -1,4 +1,5 @@
 """`debezium-postgres:` beside migrations, locks and policies. Arguments: the program `drom`, and tests."""
+import re
 import sys
 import unittest
 
@@ -156,6 +157,60 @@ class Long(Migrations):
         self.sql("ALTER TYPE e0 ADD VALUE 'c'; ALTER TYPE e2 RENAME VALUE 'a' TO 'b'")
         self.says("public.t1 can differ from it: a label", "public.t2 can differ from it: a label")
         self.assertNotIn("public.t0 can differ", self.engine.log())
+
+    def test_a_protected_column_stays_hidden_under_another_name(self):
+        self.sql("CREATE TABLE items (id integer PRIMARY KEY, a text, b text); INSERT INTO items VALUES (1, 'secret', 'secret')")
+        options = {"columnExcludeList": "public.items.a", "additionalProperties.column.mask.with.1.chars": "public.items.b"}
+        self.start("public.items.*", **options)
+        self.got(1)
+        self.sql("ALTER TABLE items RENAME a TO a1; ALTER TABLE items ADD a text; UPDATE items SET a = a1")
+        self.assertEqual(self.bodies(1), [{"id": 1, "b": "*"}])
+        self.stop_after_loads()
+        self.sql("ALTER TABLE items RENAME a1 TO a2; ALTER TABLE items RENAME b TO b1; ALTER TABLE items ADD b text, ADD c integer; "
+                 "UPDATE items SET b = b1, c = 3; ALTER TABLE items DROP b1; UPDATE drom_capture_shop_tables SET requested = now()")
+        self.start("public.items.*", **options)
+        self.assertEqual(self.bodies(2), [{"id": 1, "b": "*", "c": 3}] * 2)
+        self.says("public.items.a2 is left out", "public.items.b1 is left out")
+        self.sql("CREATE TABLE items_all (LIKE items, PRIMARY KEY (id)) PARTITION BY LIST (id); "
+                 "ALTER TABLE items_all ATTACH PARTITION items DEFAULT")
+        self.says("table public.items_all is left out")
+
+    def test_only_a_migration_that_changes_rows_gets_the_warning(self):
+        harmless = ["ALTER TABLE {} ALTER c SET DEFAULT 2", "ALTER TABLE {} ALTER c SET NOT NULL", "GRANT SELECT (c) ON {} TO public",
+                    "VACUUM FULL {}", "REINDEX TABLE CONCURRENTLY {}", "ALTER TABLE {0} DROP CONSTRAINT {0}_pkey, ADD PRIMARY KEY (id)"]
+        untold = ["ALTER TABLE {} DROP v, ADD v text", "ALTER TABLE {} ALTER c TYPE integer USING c + 1",
+                  "ALTER TABLE {} ALTER v TYPE text USING upper(v)", "ALTER TABLE {0} DROP CONSTRAINT {0}_pkey"]
+        for n in range(10):
+            self.sql(f"CREATE TABLE t{n} (id integer PRIMARY KEY, v text)")
+            self.sql(f"ALTER TABLE t{n} ADD c integer DEFAULT 1")
+        self.start("public.t.")
+        self.stop_after_loads()
+        for n, migration in enumerate(harmless + untold):
+            self.sql(migration.format(f"t{n}"))
+        engine = self.start("public.t.")
+        self.assertEqual(re.findall(r"table public.t(.) can differ", engine.log()), list("6789"))
+        self.says("ALTER TABLE public.t9 REPLICA IDENTITY FULL;")
+        self.until(lambda: "public.t6 and of 3 other tables" in self.drom("status"), "the status has them")
+        self.sql("UPDATE drom_capture_shop_tables SET doubt = NULL")
+        self.until(lambda: re.search(r"tables_inexact\S* 0", engine.page("/metrics")[1]), "they are dismissed")
+        self.sql("ALTER PUBLICATION dbz_publication SET (publish = 'insert'); "
+                 "ALTER PUBLICATION dbz_publication SET (publish = 'insert, update, delete, truncate')")
+        self.says("public.t0 can differ from it: the publication was altered")
+
+    def test_the_table_of_release_0_3_works_as_it_is_and_gets_its_columns_without_a_load(self):
+        self.sql(f"{ITEMS}; INSERT INTO items VALUES (0)")
+        self.start("public.items")
+        self.got(1)
+        self.stop_after_loads()
+        self.sql("ALTER TABLE drom_capture_shop_tables DROP seen, DROP doubt; UPDATE drom_capture_shop_mark SET s2 = NULL")
+        for n, creates in (1, False), (2, True):
+            engine = self.start("public.items", createTable=creates)
+            self.sql(f"INSERT INTO items VALUES ({n})")
+            self.assertEqual(self.bodies(1), [{"id": n, "n": None}])
+            engine.stop()
+            self.assertEqual("ADD IF NOT EXISTS seen" in engine.log(), not creates)
+            self.assertNotRegex(engine.log(), "can differ|loads public")
+        self.assertEqual(self.cluster.count("drom_capture_shop_tables WHERE seen > ''"), 1)
 
     def test_a_warning_lasts_until_the_table_is_loaded(self):
         self.sql(PARTS)

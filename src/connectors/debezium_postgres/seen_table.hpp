@@ -1,0 +1,41 @@
+// What the reader keeps of a table from one look at the catalog to the next, also across a stop. Pure.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "connectors/debezium_postgres/listing.hpp"
+
+namespace drom::capture {
+
+struct SeenTable {
+  struct Column {
+    Listed::Column listed;
+    bool gone = false;
+    std::string former{};  // the name that the column had before it got this new one
+  };
+  struct Leaf {
+    std::string name;
+    uint32_t file = 0;
+  };
+
+  // Any other text than that of text() gives a table that was never seen.
+  static SeenTable parse(std::string_view text);
+  std::string text() const;
+  SeenTable next(const Listing& listing, const Listed& table) const;
+
+  const Column* find(uint32_t number) const;
+  // The excluded or masked column whose values `column` has or can have; empty: none.
+  std::string protected_origin(const Options& options, const std::string& table,
+                               const std::string& column) const;
+
+  uint32_t id = 0;  // 0: it was never seen
+  uint32_t publication_altered_by = 0;
+  std::string key;
+  std::map<std::string, Column> columns;  // by each name that one has had
+  std::map<uint32_t, Leaf> leaves;
+  std::map<uint32_t, uint32_t> labels;  // as in Listed
+};
+
+}  // namespace drom::capture
