@@ -105,6 +105,11 @@ class Surveyor {
         (listing_.via_root ? is_below(table, &Listed::captured) : split_.contains(table.id)))
       return;
     const std::string& name = table.sql_name;
+    // As for Debezium, the publication then chooses the tables.
+    if (!published && options_.streams && options_.takes_over && !options_.publishes)
+      return warn("table " + name + " is left out, because publication " + options_.publication +
+                      " does not have it under this name",
+                  "publish it, or name it in tableExcludeList");
     if (!table.logged && options_.streams) {
       (is_named(table) && !options_.takes_over && !published ? out_.problems : out_.warnings)
           .emplace_back(ErrorKind::config, "table " + name + " is unlogged, so it has no changes",
@@ -163,7 +168,7 @@ class Surveyor {
     out_.unpublished.push_back(table.id);
   }
 
-  // Exclusions and masks go by the name of the table, which its rows lose by RENAME, ATTACH or DETACH.
+  // Exclusions and masks go by the name of the table, which its rows lose by a RENAME or a DETACH.
   bool withhold(const Listed& table) {
     const auto known = listing_.known.find(table.id);
     std::vector<std::string> origins;
@@ -173,8 +178,6 @@ class Surveyor {
       if (!listing_.known.empty() &&
           (detached_by(table, *other) != 0 || (table.renamed_by != 0 && resembles(table, *other))))
         origins.push_back(other->name);
-    for (const Listed* leaf : listing_.leaves(table))
-      if (leaf->attached_by != 0 && options_.columns.include.empty()) origins.push_back(leaf->name);
     for (const std::string& origin : origins)
       for (const Listed::Column& column : table.columns) {
         const std::string end = "." + column.name;
@@ -241,8 +244,9 @@ class Surveyor {
               return pattern.matches(table->name + "." + column.name);
             });
           }))
-        warn("no captured column matches '" + pattern.text + "' of " + setting,
-             "it has no effect until it matches a whole name SCHEMA.TABLE.COLUMN");
+        warn(
+            "no captured column matches '" + pattern.text + "' of " + setting,
+            "it must match a whole name SCHEMA.TABLE.COLUMN, with the table under whose name the rows come");
   }
 
   void check_publication() {
@@ -260,6 +264,10 @@ class Surveyor {
       problem("publication " + options_.publication + " lacks captured tables", "run: " + publish);
     else
       out_.publish = publish;
+    if (options_.takes_over && !out_.publish.empty())
+      warn("the route publishes and sends tables that the connector has not sent, first " +
+               listing_.find(out_.unpublished.front())->sql_name,
+           "to keep the publication as it is, set publicationAutocreateMode=disabled");
   }
 
   std::string alter() const { return alter_publication(options_); }

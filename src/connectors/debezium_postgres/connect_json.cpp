@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cmath>
 
+#include <charconv>
 #include "base/base64.hpp"
 #include "base/hex.hpp"
 #include "base/text.hpp"
@@ -105,8 +106,22 @@ std::string unscaled(std::string_view text) {
   return encode_base64(out);
 }
 
-void append_real(std::string& out, std::string_view text) {
+// As Double.toString().
+void append_java_real(std::string& out, double number) {
+  const bool plain = number == 0 || (std::abs(number) >= 1e-3 && std::abs(number) < 1e7);
+  char buffer[32];
+  std::string_view rest(
+      buffer, std::to_chars(buffer, std::end(buffer), number,
+                            plain ? std::chars_format::fixed : std::chars_format::scientific)
+                  .ptr);
+  const std::string_view digits = take_field(rest, 'e');
+  out.append(digits).append(digits.find('.') == kNone ? ".0" : "");
+  if (!plain) out.append(rest[0] == '-' ? "E-" : "E").append(rest.substr(rest[1] == '0' ? 2 : 1));
+}
+
+void append_real(std::string& out, std::string_view text, bool as_java = false) {
   if (!is_digit(text.back())) return append_word(out, text);  // NaN, Infinity
+  if (double number = 0; as_java && to_number(text, number)) return append_java_real(out, number);
   out += text;
   if (text.find_first_of(".e") == kNone) out += ".0";
 }
@@ -115,7 +130,7 @@ void append_decimal(std::string& out, std::string_view text, int32_t modifier,
                     const Encoding& encoding) {
   const Encoding::Decimals mode = encoding.decimals;
   const bool finite = is_digit(text.back());
-  if (mode == Encoding::Decimals::real) return append_real(out, text);
+  if (mode == Encoding::Decimals::real) return append_real(out, text, encoding.java_reals);
   if (mode == Encoding::Decimals::text)
     return append_word(out, finite           ? text
                             : text == "NaN"  ? "NAN"
@@ -259,7 +274,7 @@ void append_scalar(std::string& out, const Value& value, const Type& type,
     case kInt8:
     case kOid: out += text; return;
     case kFloat4:
-    case kFloat8: return append_real(out, text);
+    case kFloat8: return append_real(out, text, encoding.java_reals);
     case kNumeric: return append_decimal(out, text, type.modifier, encoding);
     case kMoney:
       return append_decimal(out, money_digits(text, type.modifier), kTwoDecimals, encoding);

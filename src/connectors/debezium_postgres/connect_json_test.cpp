@@ -5,6 +5,13 @@
 namespace drom::capture {
 namespace {
 
+TEST(ConnectJson, AConverterWritesRealsAsJavaDoes) {
+  std::string out;
+  append_connect_json(out, "{9999999,10000000,0.001,-0.00012,1.50,-0,1e+300,NaN}",
+                      {kFloat8, -1, true}, {.java_reals = true});
+  EXPECT_EQ(out, R"([9999999.0,1.0E7,0.001,-1.2E-4,1.5,-0.0,1.0E300,"NaN"])");
+}
+
 TEST(ConnectJson, MoneyKeepsItsAmountUnderEachLocale) {
   const auto written = [](const char* text, int32_t decimals) {
     std::string out;

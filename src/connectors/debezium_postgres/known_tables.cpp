@@ -1,5 +1,6 @@
 #include "connectors/debezium_postgres/known_tables.hpp"
 
+#include "connectors/debezium_postgres/record_settings.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/relay/cdc_rows.hpp"
 #include "sql/column.hpp"
@@ -215,7 +216,11 @@ void KnownTables::report(const Survey& survey, const Entries& stored, bool inher
 bool KnownTables::is_behind(const sql::WalRelation& relation, uint32_t xid) const {
   if (!survey_.look.listing) return true;
   const Listed* const table = survey_.look.listing->find(relation.id);
-  if (table && is_name_of(relation, *table) && table->has_columns(relation.columns)) return false;
+  // The change can be of a new partition with a protected column.
+  const bool protects = !options_.columns.exclude.empty() || !options_.records->masks.empty();
+  if (table && is_name_of(relation, *table) && table->has_columns(relation.columns) &&
+      !(table->partitioned && protects))
+    return false;
   return ((table && table->captured) || options_.captures(relation.schema, relation.name)) &&
          !outbox::SnapshotFilter(survey_.look.snapshot).contains(xid);
 }

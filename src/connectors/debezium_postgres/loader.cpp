@@ -185,7 +185,8 @@ async<Result<void>> Loader::advance_one(const Listing& listing, const Listed& ta
   Result<void> done;
   if (!load.writers_ended) done = co_await await_writers(leaves, load);
   if (!done || !load.writers_ended) co_return done;
-  if (!load.definition) done = co_await define(table, load);
+  if (std::exchange(load.leaves, leaves) != leaves || !load.definition)
+    done = co_await define(table, load);
   if (!done) co_return done;
   if (load.begun || !options_.truncates_before_load) co_return co_await read_chunk(leaves, load);
   // The truncate waits for its watermark too: the stream can still have changes of an earlier table.

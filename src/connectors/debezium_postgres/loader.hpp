@@ -53,6 +53,7 @@ class Loader {
     int64_t request = 0;
     bool begun = false;
     List position;
+    std::string leaves;  // for which `shape` was made
     bool writers_ended = false;
     Value writers;  // those that are waited for; null: not asked yet
     SteadyTime rest_until{};

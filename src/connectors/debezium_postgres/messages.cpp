@@ -89,10 +89,17 @@ class Messages::Writer {
     const List &old_key = change_.before, &key = change_.after;
     if (options_.router) return route();
     if (change_.operation == 'd') return remove(none_);
-    if (change_.operation != 'u' || old_key.empty() ||
-        std::ranges::all_of(table_.key(), [&](size_t i) { return old_key[i] == key[i]; }))
+    const auto is_kept = [&](size_t i) {
+      // The old row has only the columns of the replica identity.
+      return old_key[i] == key[i] || (old_key[i].is_null() && !shape_.relation.identity_is_full);
+    };
+    if (change_.operation != 'u' || old_key.empty() || std::ranges::all_of(table_.key(), is_kept))
       return add(change_.operation, {before(), after(), key, none_});
-    return remove(key) && add('c', {none_, after(), key, old_key});
+    // Without a converter, skippedOperations goes by the statement, as in release 0.3.0.
+    const auto skips = [this](char half) {
+      return options_.records->has_schemas() && options_.skips(half);
+    };
+    return (skips('d') || remove(key)) && (skips('c') || add('c', {none_, after(), key, old_key}));
   }
 
  private:

@@ -37,6 +37,7 @@ struct Encoding {
   Binary binary = Binary::bytes;
   bool intervals_as_text = false;
   bool decimals_as_numbers = false;  // precise ones with a fixed scale
+  bool java_reals = false;           // the bytes of a key choose its partition
   bool flat_arrays = false;          // a schema has one dimension
 };
 

@@ -69,6 +69,8 @@ std::string SeenTable::protected_origin(const Options& options, const std::strin
                                         const std::string& column) const {
   const std::string prefix = table + ".";
   if (options.protects(prefix + column)) return {};
+  for (const auto& [oid, leaf] : leaves)
+    if (std::string name = leaf.name + "." + column; options.excludes_or_masks(name)) return name;
   auto at = columns.find(column);
   // A name that came and went between two looks can have been that of any column.
   if (at == columns.end())

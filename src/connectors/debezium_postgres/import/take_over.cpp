@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.hpp"
+#include "config/secrets.hpp"
 #include "connectors/debezium_postgres/import/draft.hpp"
 #include "connectors/debezium_postgres/options.hpp"
 #include "connectors/debezium_postgres/record_settings.hpp"
@@ -93,6 +94,9 @@ class Planner {
     read_record_settings();
     const std::string obstacle = obstacle_to_slot();
     for (const auto& [setting, value] : draft_.settings) read_setting(setting, value);
+    // In the other modes, Debezium uses a publication that exists as it is.
+    if (has_publication_ && setting_of(source_, "publicationAutocreateMode") != "filtered")
+      source_["publicationAutocreateMode"] = "disabled";
     add_steps(obstacle, name);
     return "- beans:\n    - name: db\n      type: drom.postgres\n      properties:\n" +
            yaml_members(database, 8) + "- route:\n    id: " + to_json(name) +
@@ -141,6 +145,10 @@ class Planner {
     Settings out{{"host", draft_.take("database.hostname")}};
     for (const std::string name : {"port", "dbname", "user"})
       out[name] = draft_.take("database." + name);
+    if (const size_t query = out["dbname"].find('?'); query != kNone) {
+      out["dbname"].resize(query);
+      draft_.refuse("database.dbname", "it has parameters of JDBC; write each as database.NAME");
+    }
     out["password"] = draft_.hidden("the database's password",
                                     draft_.take_written("database.password"), "PGPASSWORD");
     std::vector<std::string> keywords;
@@ -177,6 +185,10 @@ class Planner {
         if (!is_among(option, {"drop.tombstones", "delete.handling.mode"}) ||
             still_holds(prefix + option, {3, 2}))
           add_record_setting(prefix + option, value);
+      if (const std::string literal = prefix + "value.literal";
+          records_.contains(literal) && is_secret_name(setting_of(options, "header")))
+        records_[literal] =
+            draft_.hidden(literal, options.at("value.literal"), variable_name(literal));
     }
     if (!chain.empty()) records_["transforms"] = separated(chain, ",");
     for (const auto& [name, value] : take_below(draft_.settings, "transforms."))
@@ -324,6 +336,13 @@ class Planner {
     if (value.empty()) return;
     if (option.type == OptionType::list) std::ranges::replace(value, '\n', ' ');
     if (!has_placeholder(value)) {
+      const auto is_cut = [](std::string_view item) {
+        return item.ends_with('\\') ||
+               std::ranges::count(item, '{') != std::ranges::count(item, '}');
+      };
+      if (option.type == OptionType::list && std::ranges::any_of(fields_of(value, ','), is_cut))
+        return draft_.refuse(setting,
+                             "in the route a comma ends an expression; write it without one");
       if (option.type == OptionType::enumeration || option.type == OptionType::boolean)
         value = ascii_lower(value);
       if (option.type == OptionType::enumeration && std::ranges::count(option.values, value) == 0)

@@ -62,6 +62,7 @@ Result<Form> Form::make(const Part& part, const Converter& converter, Encoding e
                      ", and its converter takes bytes",
                  "choose another converter");
   encoding.decimals_as_numbers = converter.decimals_as_numbers;
+  encoding.java_reals = converter.kind == json;
   encoding.flat_arrays = converter.with_schema || converter.kind == avro;
   out.kind_ = converter.kind == none && (part.from == Part::From::fields || part.type == "array")
                   ? json

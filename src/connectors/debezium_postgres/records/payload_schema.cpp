@@ -70,7 +70,7 @@ void set_content(Part& part, const Value& value) {
 
 std::optional<Part> expanded_part(std::string_view text, const std::string& name,
                                   bool keeps_nulls) {
-  if (!text.starts_with('{') && !text.starts_with('[')) return std::nullopt;
+  if (!text.starts_with('{')) return std::nullopt;  // Debezium fails to expand a list
   const Result<Value> document = read_json(text);
   Part out{.type = "bytes", .optional = true};
   if (!document || !widen(out, *document, name, keeps_nulls)) return std::nullopt;

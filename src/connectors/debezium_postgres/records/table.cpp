@@ -42,8 +42,10 @@ Result<RecordPlan> make_plan(const Options& options, Draft draft) {
   out.value = form_of(draft.value, settings.value);
   Converter plain;
   plain.replaces_null = plain.decimals_as_numbers = settings.has_schemas();
-  for (const Part& header : draft.headers)
+  for (Part& header : draft.headers) {
+    if (header.type == "bytes") header.type = "string";  // in Base64
     if (!header.type.empty()) out.headers.emplace_back(header.field, form_of(header, plain));
+  }
   for (const Part& header : headers)
     if (std::ranges::count(draft.headers, header.field, &Part::field) == 0)
       out.dropped_headers.push_back(header.field);
@@ -202,7 +204,10 @@ Result<RecordPlan*> TableRecords::plan_event(const std::string& topic, bool has_
   draft.headers.emplace_back().field = "id";
   for (const outbox::PlacedField& one : event.placed)
     if (one.placement == outbox::PlacedField::Placement::header)
-      draft.headers.emplace_back().field = one.alias;
+      draft.headers
+          .emplace_back(settings_.has_schemas() ? named_column(table.extras[one.extra], content)
+                                                : Part())
+          .field = one.alias;
   return remember(event.expand_json ? "" : kind, std::move(draft));
 }
 

@@ -171,9 +171,20 @@ class Long(Migrations):
         self.start("public.items.*", **options)
         self.assertEqual(self.bodies(2), [{"id": 1, "b": "*", "c": 3}] * 2)
         self.says("public.items.a2 is left out", "public.items.b1 is left out")
-        self.sql("CREATE TABLE items_all (LIKE items, PRIMARY KEY (id)) PARTITION BY LIST (id); "
-                 "ALTER TABLE items_all ATTACH PARTITION items DEFAULT")
-        self.says("table public.items_all is left out")
+        self.sql("ALTER TABLE items DROP a2; CREATE TABLE items_all (LIKE items, PRIMARY KEY (id)) PARTITION BY LIST (id)")
+        self.says("has read all rows of public.items_all")
+        self.sql("ALTER TABLE items_all ATTACH PARTITION items DEFAULT; UPDATE items SET c = 4")
+        self.assertEqual(self.bodies(1), [{"id": 1, "c": 4}])
+
+    def test_a_take_over_can_leave_the_choice_of_tables_to_the_publication(self):
+        self.sql(f"{ITEMS}; CREATE TABLE hidden (id integer PRIMARY KEY); CREATE PUBLICATION dbz_publication FOR TABLE items")
+        self.sql(f"SELECT pg_create_logical_replication_slot('{self.slot}', 'pgoutput')")
+        self.prepare("public.(items|hidden)", takeOver=True)
+        self.assertIn("that the connector has not sent, first public.hidden", self.drom("doctor"))
+        self.start("public.(items|hidden)", takeOver=True, publicationAutocreateMode="disabled", ordering="commit")
+        self.sql("INSERT INTO hidden VALUES (1); INSERT INTO items VALUES (2)")
+        self.assertEqual(self.bodies(1), [{"id": 2, "n": None}])
+        self.says("table public.hidden is left out")
 
     def test_only_a_migration_that_changes_rows_gets_the_warning(self):
         harmless = ["ALTER TABLE {} ALTER c SET DEFAULT 2", "ALTER TABLE {} ALTER c SET NOT NULL", "GRANT SELECT (c) ON {} TO public",

@@ -98,6 +98,21 @@ class Records(Capture):
             format="outbox", **{"table.fields.additional.placement": "a:header,b:header,c:header"}))
         self.assertEqual(self.texts(1)[0][2], "B")
 
+    def test_with_a_converter_the_router_writes_headers_and_a_list_as_debezium_does(self):
+        self.sql("CREATE TABLE events (id text PRIMARY KEY, aggregatetype text, aggregateid text, payload text, a date, b bytea); "
+                 "INSERT INTO events VALUES ('1', 'order', 'k', '[1]', '2020-01-01', 'abc')")
+        router = {"table.fields.additional.placement": "a:header,b:header", "table.expand.json.payload": True}
+        self.start("public.events", 'setBody: { simple: "${header.a} ${header.b} ${body}" }, ' + RECORD,
+                   **settings({"value.converter": JSON, "value.converter.schemas.enable": "false"}, format="outbox", **router))
+        self.assertEqual(self.texts(1)[0][2], '18262 YWJj "[1]"')
+
+    def test_a_new_primary_key_is_no_delete_under_another_message_key_or_when_those_are_skipped(self):
+        self.sql("".join(f"CREATE TABLE {name} (id integer PRIMARY KEY, n integer); INSERT INTO {name} VALUES (1, 5);" for name in "ab"))
+        self.start("public.[ab]", **settings({"key.converter": JSON}, snapshotMode="no_data", skippedOperations="d",
+                                             messageKeyColumns="public.a:n"))
+        self.sql("UPDATE a SET id = 2; UPDATE b SET id = 2")
+        self.assertEqual([operation for operation, _, _ in self.got(2)], ["u", "c"])
+
     def test_avro_waits_for_the_registry_and_asks_once_for_a_schema(self):
         registry = self.enterContext(Registry())
         registry.incompatible, registry.authorization = True, "Basic " + base64.b64encode(b"me:word").decode()

@@ -73,6 +73,15 @@ class Printed(Importing):
         server |= {"debezium.sink.kafka.producer.bootstrap.servers": "127.0.0.1:9", "debezium.format.schemas.enable": "false"}
         self.assertEqual(self.convert(server), route)
 
+    def test_the_publication_is_altered_only_where_debezium_does_that(self):
+        for theirs, ours in ("", "disabled"), ("all_tables", "disabled"), ("filtered", "filtered"):
+            self.expect({"publication.autocreate.mode": theirs}, {"publicationAutocreateMode": ours})
+
+    def test_a_credential_in_a_header_is_not_printed(self):
+        self.expect({"transforms": "h", "transforms.h.type": "org.apache.kafka.connect.transforms.InsertHeader",
+                     "transforms.h.header": "Authorization", "transforms.h.value.literal": "Bearer s3cret"},
+                    {MORE + "transforms.h.value.literal": "{{env:TRANSFORMS_H_VALUE_LITERAL}}"})
+
     def test_a_broken_file_is_not_quoted(self):
         for text in '{"database.password": s3cret}', "kind: KafkaConnector\nsalt.s3cret: 1\nsalt.s3cret: 2", "connector.class=MySql", "":
             self.convert(text, code=78)
@@ -124,7 +133,8 @@ class Printed(Importing):
                          {"snapshot.select.statement.overrides": "public.a"}, {"snapshot.mode": "custom"}, {"post.processors": "p"},
                          {"database.sslfactory": "org.example.Pinned"}, {"producer.override.sasl.jaas.config": JAAS},
                          {"producer.override.security.protocol": "SSL", "producer.override.ssl.cipher.suites": "ONE"},
-                         {"CONNECT_SECURITY_PROTOCOL": "SSL"}):
+                         {"CONNECT_SECURITY_PROTOCOL": "SSL"}, {"database.dbname": "a?password=s3cret"},
+                         {"column.exclude.list": r"a{1\,2}"}):
             with self.subTest(settings):
                 self.convert(WORKER, CONNECTOR | settings, code=1)
                 self.assertEqual({line[0] for line in self.route.read_text().splitlines()}, {"#"})
