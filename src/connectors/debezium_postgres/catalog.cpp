@@ -105,8 +105,7 @@ class Surveyor {
         (listing_.via_root ? is_below(table, &Listed::captured) : split_.contains(table.id)))
       return;
     const std::string& name = table.sql_name;
-    // As for Debezium, the publication then chooses the tables.
-    if (!published && options_.streams && options_.takes_over && !options_.publishes)
+    if (!published && options_.follows_publication && !listing_.publication.empty())
       return warn("table " + name + " is left out, because publication " + options_.publication +
                       " does not have it under this name",
                   "publish it, or name it in tableExcludeList");
@@ -267,7 +266,7 @@ class Surveyor {
     if (options_.takes_over && !out_.publish.empty())
       warn("the route publishes and sends tables that the connector has not sent, first " +
                listing_.find(out_.unpublished.front())->sql_name,
-           "to keep the publication as it is, set publicationAutocreateMode=disabled");
+           "to keep the publication as it is, set publicationAutocreateMode=once");
   }
 
   std::string alter() const { return alter_publication(options_); }

@@ -77,8 +77,8 @@ Specs stream_options() {
       flag("slotFailover", "PostgreSQL 17 and later: a new slot is synchronised to the standbys."),
       option("publicationName", text, "The publication.", "dbz_publication"),
       enum_option(
-          "publicationAutocreateMode", {"filtered", "all_tables", "no_tables", "disabled"},
-          "filtered and all_tables create the publication and add the captured tables, and no others. no_tables and disabled change nothing.",
+          "publicationAutocreateMode", {"filtered", "all_tables", "no_tables", "disabled", "once"},
+          "filtered and all_tables create the publication and add the captured tables, and no others. no_tables and disabled change nothing. once creates it if it is missing, and otherwise leaves out the tables that it lacks.",
           "filtered"),
       flag(
           "takeOver",
@@ -303,7 +303,9 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
   out.slot = *slot;
   out.slot_fails_over = config.flag("slotFailover");
   out.publication = config.text("publicationName");
-  out.publishes = is_among(config.text("publicationAutocreateMode"), {"filtered", "all_tables"});
+  out.publishes =
+      is_among(config.text("publicationAutocreateMode"), {"filtered", "all_tables", "once"});
+  out.follows_publication = config.text("publicationAutocreateMode") == "once";
   out.takes_over = config.flag("takeOver");
   out.slot_is_named = out.takes_over || config.given("slotName");
   out.where = config.where();

@@ -68,7 +68,8 @@ struct Options {
   bool slot_is_named = false;  // by slotName or takeOver
   bool slot_fails_over = false;
   std::string publication;
-  bool publishes = true;  // it may create the publication and add tables to it
+  bool publishes = true;             // it may create the publication and add tables to it
+  bool follows_publication = false;  // one that exists chooses the tables
   bool takes_over = false;
   NameFilter schemas, tables, columns;
   std::string skipped;  // of c, u, d and t

@@ -96,7 +96,7 @@ class Planner {
     for (const auto& [setting, value] : draft_.settings) read_setting(setting, value);
     // In the other modes, Debezium uses a publication that exists as it is.
     if (has_publication_ && setting_of(source_, "publicationAutocreateMode") != "filtered")
-      source_["publicationAutocreateMode"] = "disabled";
+      source_["publicationAutocreateMode"] = "once";
     add_steps(obstacle, name);
     return "- beans:\n    - name: db\n      type: drom.postgres\n      properties:\n" +
            yaml_members(database, 8) + "- route:\n    id: " + to_json(name) +

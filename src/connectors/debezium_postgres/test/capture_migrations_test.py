@@ -181,7 +181,7 @@ class Long(Migrations):
         self.sql(f"SELECT pg_create_logical_replication_slot('{self.slot}', 'pgoutput')")
         self.prepare("public.(items|hidden)", takeOver=True)
         self.assertIn("that the connector has not sent, first public.hidden", self.drom("doctor"))
-        self.start("public.(items|hidden)", takeOver=True, publicationAutocreateMode="disabled", ordering="commit")
+        self.start("public.(items|hidden)", takeOver=True, publicationAutocreateMode="once", ordering="commit")
         self.sql("INSERT INTO hidden VALUES (1); INSERT INTO items VALUES (2)")
         self.assertEqual(self.bodies(1), [{"id": 2, "n": None}])
         self.says("table public.hidden is left out")

@@ -74,7 +74,7 @@ class Printed(Importing):
         self.assertEqual(self.convert(server), route)
 
     def test_the_publication_is_altered_only_where_debezium_does_that(self):
-        for theirs, ours in ("", "disabled"), ("all_tables", "disabled"), ("filtered", "filtered"):
+        for theirs, ours in ("", "once"), ("disabled", "once"), ("filtered", "filtered"):
             self.expect({"publication.autocreate.mode": theirs}, {"publicationAutocreateMode": ours})
 
     def test_a_credential_in_a_header_is_not_printed(self):
