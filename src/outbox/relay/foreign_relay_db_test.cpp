@@ -172,7 +172,7 @@ TEST_P(ForeignRelayDb, ARelayWhoseRowsStayDueIsNotReadyUntilItGetsOn) {
   insert_classic("a");
   away = true;
   OutboxOptions options = read(classic());
-  options.policy.lease = milliseconds(100);
+  options.policy.lease = slowed(milliseconds(250));
   options.policy.pause = Backoff{milliseconds(20), 2, milliseconds(50), 0};
   ASSERT_TRUE(open(options).ok());
   stopping = ended = false;
@@ -187,7 +187,7 @@ TEST_P(ForeignRelayDb, ARelayWhoseRowsStayDueIsNotReadyUntilItGetsOn) {
   away = false;
   ASSERT_TRUE(wait_for(1));
   EXPECT_TRUE(until([&] { return metric("ready") == 1; }));
-  let_pass(milliseconds(500));
+  let_pass(5 * options.policy.lease);
   EXPECT_TRUE(metric("ready") == 1) << "an idle relay is ready";
 }
 
