@@ -70,7 +70,7 @@ class Surveyor {
     if (listing_.loads_table != 0 && !listing_.stores_looks)
       warn("table " + options_.loads_table() +
                " lacks two columns, so migrations go unnoticed while no process runs",
-           "a start with createTable adds them if it may; otherwise run: " + options_.looks_ddl());
+           "a start with createTable adds them if it may; otherwise run: " + listing_.looks_ddl());
     if (options_.streams) check_publication();
   }
 
@@ -105,10 +105,12 @@ class Surveyor {
         (listing_.via_root ? is_below(table, &Listed::captured) : split_.contains(table.id)))
       return;
     const std::string& name = table.sql_name;
-    if (!published && options_.follows_publication && !listing_.publication.empty())
+    if (!published && options_.follows_publication && !listing_.publication.empty()) {
+      if (is_named(table)) ++out_.gaps;
       return warn("table " + name + " is left out, because publication " + options_.publication +
                       " does not have it under this name",
                   "publish it, or name it in tableExcludeList");
+    }
     if (!table.logged && options_.streams) {
       (is_named(table) && !options_.takes_over && !published ? out_.problems : out_.warnings)
           .emplace_back(ErrorKind::config, "table " + name + " is unlogged, so it has no changes",
@@ -121,6 +123,8 @@ class Surveyor {
           listing_.user + " cannot read table " + name,
           "GRANT SELECT ON " + name + " TO " + listing_.user + "; and USAGE on its schema");
     warn_of_limits(table);
+    warn_of_filters(table);
+    if (options_.streams && table.partitioned) warn_of_partitions(table);
     if (!options_.streams) return out_.tables.push_back(&table);
     std::string generated = table.generated;
     for (const Listed* leaf : listing_.leaves(table))
@@ -171,8 +175,12 @@ class Surveyor {
   bool withhold(const Listed& table) {
     const auto known = listing_.known.find(table.id);
     std::vector<std::string> origins;
-    if (known != listing_.known.end()) origins.push_back(known->second);
-    if (!origins.empty() && origins[0] == table.name) return false;
+    SeenTable seen;
+    if (known != listing_.known.end()) {
+      if (known->second.name == table.name) return false;
+      origins.push_back(known->second.name);
+      seen = SeenTable::parse(known->second.seen).next(listing_, table);
+    }
     for (const Listed* other : protected_)
       if (!listing_.known.empty() &&
           (detached_by(table, *other) != 0 || (table.renamed_by != 0 && resembles(table, *other))))
@@ -180,9 +188,10 @@ class Surveyor {
     for (const std::string& origin : origins)
       for (const Listed::Column& column : table.columns) {
         const std::string end = "." + column.name;
-        if (!options_.protects(origin + end) || options_.protects(table.name + end) ||
-            is_named(table))
-          continue;
+        const bool was_protected =
+            options_.protects(origin + end) ||
+            (seen.id != 0 && !seen.protected_origin(options_, origin, column.name).empty());
+        if (!was_protected || options_.protects(table.name + end) || is_named(table)) continue;
         warn("table " + table.sql_name + " is left out, because it seems to have rows of " +
                  origin + ", whose column " + column.name + " is excluded or masked",
              "exclude or mask " + table.name + end +
@@ -210,11 +219,37 @@ class Surveyor {
         return warn("table " + name + " is captured without the rows of " + child->sql_name +
                         ", which inherits from it",
                     "name its children in tableIncludeList; their rows come under their own names");
-    for (const Listed* leaf : listing_.leaves(table))
-      if (!leaf->logged && leaf != &table && options_.streams)
-        warn("partition " + leaf->sql_name + " of table " + name +
-                 " is unlogged, so it has no changes",
-             "ALTER TABLE " + leaf->sql_name + " SET LOGGED;");
+  }
+
+  void warn_of_filters(const Listed& table) {
+    const auto lacks = [&](const std::string& part, const char* filter) {
+      warn("publication " + options_.publication + " leaves out " + part + " of table " +
+               table.sql_name,
+           std::string("if the route needs all, publish the table without ") + filter);
+    };
+    if (table.filtered) lacks("rows", "WHERE");
+    for (const Listed::Column& column : table.columns)
+      if (!table.published_columns.empty() && !column.generated &&
+          std::ranges::count(table.published_columns, column.number) == 0 &&
+          options_.columns.passes(table.name + "." + column.name))
+        return lacks("column " + column.name, "a list of columns");
+  }
+
+  void warn_of_partitions(const Listed& table) {
+    const std::vector<std::string> key = table.key_names();
+    const bool needs_old_keys = !(options_.skips('u') && options_.skips('d'));
+    const size_t before = out_.warnings.size();
+    for (const Listed* leaf : listing_.leaves(table)) {
+      const std::string partition = "partition " + leaf->sql_name + " of table " + table.sql_name;
+      const std::string alter_it = "ALTER TABLE " + leaf->sql_name;
+      if (!leaf->logged)
+        warn(partition + " is unlogged, so it has no changes", alter_it + " SET LOGGED;");
+      else if (needs_old_keys && leaf->has_identity && !leaf->identity_is_full &&
+               !std::ranges::includes(leaf->key_names(), key))
+        warn(partition + " has another replica identity, so its deletes lack the table's key",
+             alter_it + " REPLICA IDENTITY FULL;");
+    }
+    out_.gaps += out_.warnings.size() - before;
   }
 
   void check_patterns() {

@@ -23,6 +23,7 @@ struct Survey {
   std::set<uint32_t> withheld;        // would show a column that was protected under another name
   std::vector<Error> problems;        // with their cures; a table with one is not published
   std::vector<Error> warnings;
+  size_t gaps = 0;      // those by which a copy is sure to miss changes
   std::string publish;  // the statement that publishes the others; can be empty
   std::vector<uint32_t> unpublished;
 };

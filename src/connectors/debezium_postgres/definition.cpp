@@ -28,7 +28,8 @@ const char* const kKeyIndex =
 
 namespace {
 
-// A row for each published column. Fields that PostgreSQL 14 lacks are taken from JSON.
+// A row for each published column. Fields that PostgreSQL 14 lacks are taken from JSON. The
+// collation 100 is the database's own.
 // The parameters are in subqueries, or the server would plan it anew for each chunk of a load.
 constexpr const char* kDefinition = R"(WITH t AS MATERIALIZED (
   SELECT c.oid, n.nspname, c.relname, c.relkind, {0} AS hides, (SELECT columns FROM ({1}) AS k) AS key,
@@ -39,7 +40,8 @@ constexpr const char* kDefinition = R"(WITH t AS MATERIALIZED (
 SELECT t.nspname::text, t.relname::text, t.relkind = 'p', t.hides, a.attname::text, a.atttypid, a.atttypmod,
   a.attisdropped, a.attnotnull OR b.required, a.xmin::text::bigint, array_position(t.key, a.attnum),
   b.typnamespace::regnamespace::text, b.typname::text, b.typtype = 'e', b.modifier,
-  (SELECT collisdeterministic FROM pg_collation WHERE oid = a.attcollation), cardinality(t.key)
+  (SELECT collisdeterministic FROM pg_collation WHERE oid = a.attcollation),
+  nullif(nullif(a.attcollation, 0), 100), cardinality(t.key)
 FROM t LEFT JOIN pg_attribute AS a ON a.attrelid = (SELECT $1::bigint::oid) AND a.attnum > 0
   AND coalesce(t.listed @> to_jsonb(a.attnum), a.attgenerated = '' OR a.attgenerated = 's' AND t.generates)
 LEFT JOIN LATERAL (WITH RECURSIVE d AS (
@@ -88,6 +90,8 @@ Definition::Column defined_column(const List& row) {
                          .base_type = quoted_name(row[12].raw())};
   if (row[13] != Value(true)) out.equality = equality_of(row[12].raw(), sql::integer(row[14]) >= 0);
   if (row[15] == Value(false)) out.equality = Equality::unknown;
+  if (out.base_schema != "pg_catalog") out.sorting = " " + out.base_type;
+  if (!row[16].is_null()) out.sorting += " " + row[16].to_text();
   return out;
 }
 

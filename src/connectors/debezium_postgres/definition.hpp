@@ -24,6 +24,8 @@ struct Definition {
     uint32_t altered = 0;                // the transaction that has last done so
     std::string base_schema, base_type;  // of its type without domains, quoted
     Equality equality = Equality::exact;
+    std::string
+        sorting{};  // changes with a collation or type that can sort the same texts otherwise
   };
   bool exists() const { return !source.empty(); }
   // For each column that `then` had in the transaction `xid`, what has become of it; null if it is

@@ -29,6 +29,7 @@ const char* column_drift(const SeenTable& before, const Listed::Column& column,
       std::ranges::any_of(leaves, [&](const Listed* leaf) { return is_rewritten(before, *leaf); });
   if (const SeenTable::Column* const seen = before.find(column.number)) {
     const Listed::Column& then = seen->listed;
+    if (then.generated && !column.generated) return "is no longer generated";
     // Any rewrite alters the row of a filled column.
     const bool kept = then.altered_by == column.altered_by ||
                       (then.form == column.form && column.form.find(' ') != kNone);
@@ -116,7 +117,7 @@ std::vector<std::string> find_drift(const Options& options, const SeenTable& bef
                                     const Listing& now, const Listed& table, XidRange recent) {
   std::vector<std::string> out;
   if (before.id != table.id) return out;
-  if (before.publication_altered_by != now.altered_by)
+  if (before.publication_altered_by != now.altered_by || before.cover != table.cover)
     out.emplace_back("the publication was altered, and can have left out changes");
   if (before.key != table.key)
     out.emplace_back("its key has changed, so rows were sent under other keys");

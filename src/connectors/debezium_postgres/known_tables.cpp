@@ -21,6 +21,7 @@ bool was_always_published(const Listed& table) { return table.covered && table.r
 
 async<Result<void>> KnownTables::review(const Survey& survey, sql::Command guard, bool inherited) {
   const Look& look = survey.look;
+  loads_name_ = look.listing->loads_name;
   bool changed = look.listing != survey_.look.listing;
   if (survey_.look.listing) {
     const Result<bool> deleted = co_await read_edits();
@@ -94,7 +95,8 @@ void KnownTables::remember(const Survey& survey) {
   note_ = {};
   note_.loads_table = listing.loads_table;
   note_.xid = static_cast<uint32_t>(outbox::SnapshotFilter(survey.look.snapshot).xmin());
-  note_.problems = static_cast<uint32_t>(survey.problems.size() + survey.withheld.size());
+  note_.problems = static_cast<uint32_t>(survey.problems.size() + survey.withheld.size() +
+                                         (options_.truncates_before_load ? survey.gaps : 0));
   for (const uint32_t id : created_)
     if (const Listed* table = listing.find(id); table && table->captured) note_.created.insert(id);
 }
@@ -141,8 +143,8 @@ async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard,
   Entries wanted;
   const uint32_t now = recent.to - kXidsDuringLookMax;
   // The row under its former name keeps a renamed table withheld.
-  for (const auto& [id, name] : survey.look.listing->known)
-    if (survey.withheld.contains(id)) wanted[name] = {std::to_string(id) + "//", now, true};
+  for (const auto& [id, row] : listing.known)
+    if (survey.withheld.contains(id)) wanted[row.name] = {std::to_string(id) + "//", now, true};
   for (const Listed* table : survey.tables) wanted[table->name] = {survey.stamp(*table), now, true};
   List gone;
   for (const auto& [name, entry] : stored)
@@ -216,10 +218,9 @@ void KnownTables::report(const Survey& survey, const Entries& stored, bool inher
 bool KnownTables::is_behind(const sql::WalRelation& relation, uint32_t xid) const {
   if (!survey_.look.listing) return true;
   const Listed* const table = survey_.look.listing->find(relation.id);
-  // The change can be of a new partition with a protected column.
+  // A protected column can have taken the name of another, or be in a new partition.
   const bool protects = !options_.columns.exclude.empty() || !options_.records->masks.empty();
-  if (table && is_name_of(relation, *table) && table->has_columns(relation.columns) &&
-      !(table->partitioned && protects))
+  if (table && is_name_of(relation, *table) && table->has_columns(relation.columns) && !protects)
     return false;
   return ((table && table->captured) || options_.captures(relation.schema, relation.name)) &&
          !outbox::SnapshotFilter(survey_.look.snapshot).contains(xid);
@@ -246,14 +247,26 @@ bool KnownTables::withholds(const sql::WalRelation& relation) const {
          !entries_.contains(relation.schema + "." + relation.name);
 }
 
+// A table's name that came and went between two looks can have been that of any table.
+std::string KnownTables::protected_namesake(const std::string& table,
+                                            const std::string& column) const {
+  const std::string end = "." + column;
+  if (left_.contains(table) || options_.protects(table + end)) return {};
+  for (const auto& [name, entry] : entries_)
+    if (options_.excludes_or_masks(name + end)) return name + end;
+  for (const std::string& name : left_)
+    if (options_.excludes_or_masks(name + end)) return name + end;
+  return {};
+}
+
 std::set<std::string> KnownTables::withheld_columns(const sql::WalRelation& relation) {
   std::set<std::string> out;
-  const auto entry = entries_.find(relation.schema + "." + relation.name);
-  if (entry == entries_.end()) return out;
-  const std::string& table = entry->first;
-  const SeenTable& seen = entry->second.seen;
+  const std::string table = relation.schema + "." + relation.name;
+  const auto entry = entries_.find(table);
+  const SeenTable* const seen = entry == entries_.end() ? nullptr : &entry->second.seen;
   for (const std::string& column : relation.columns) {
-    const std::string origin = seen.protected_origin(options_, table, column);
+    const std::string origin =
+        seen ? seen->protected_origin(options_, table, column) : protected_namesake(table, column);
     if (origin.empty()) continue;
     out.insert(column);
     const std::string name = (table + ".").append(column);
@@ -262,7 +275,7 @@ std::set<std::string> KnownTables::withheld_columns(const sql::WalRelation& rela
             .append(" is left out, because it can be the excluded or masked column ")
             .append(origin)
             .append(" under another name");
-    if (!seen.columns.contains(column))
+    if (seen && !seen->columns.contains(column))
       doubt(table, what);
     else if (withheld_columns_.insert(name).second)
       log_.warn(
@@ -287,7 +300,7 @@ void KnownTables::doubt(const std::string& table, const std::string& why) {
   for (const char c : table) literal.append(c == '\'' ? 2 : 1, c);
   const Error warning(ErrorKind::data, "a copy of table " + table + " can differ from it: " + why,
                       std::string(options_.truncates_before_load ? "" : "empty the copy, and ") +
-                          "load it again: UPDATE " + options_.loads_table() +
+                          "load it again: UPDATE " + loads_name_ +
                           " SET requested = now() WHERE name = '" + literal + "';");
   log_.warn(options_.uri, warning.message());
 }

@@ -56,6 +56,7 @@ class KnownTables {
   async<Result<Entries>> read_entries(const Listing& listing);
   async<Result<bool>> read_edits();
   Value doubt_of(const std::string& table) const;
+  std::string protected_namesake(const std::string& table, const std::string& column) const;
   XidRange since_last_look(const Look& look) const;
   void remember(const Survey& survey);
   bool needs_load(const Listed& table) const;
@@ -65,6 +66,7 @@ class KnownTables {
   Log& log_;
   const Options& options_;
   Survey survey_;  // of the last review
+  std::string loads_name_;
   LookNote note_;
   Entries entries_;
   std::set<uint32_t> created_;  // while the route existed, and not entered yet

@@ -46,11 +46,13 @@ constexpr const char* kTables =
     WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.xmin = s.xmin OFFSET 0)
 FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
 CROSS JOIN LATERAL (SELECT xmin FROM pg_attribute WHERE attrelid = c.oid AND attnum = -1 OFFSET 0) AS s
-LEFT JOIN LATERAL (SELECT oid, xmin::text::bigint, to_jsonb(e) ->> 'prqual' IS NOT NULL
+LEFT JOIN LATERAL (SELECT oid, xmin::text::bigint, to_jsonb(e) ->> 'prqual' IS NOT NULL, to_jsonb(e) -> 'prattrs'
   FROM pg_publication_rel AS e WHERE prrelid = c.oid AND prpubid::bigint = $1::bigint OFFSET 0) AS r ON true
 WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND n.nspname NOT IN ('pg_catalog', 'information_schema'))";
-constexpr const char* kInPublishedSchema =
-    "n.oid IN (SELECT pnnspid FROM pg_publication_namespace WHERE pnpubid = $1::bigint::oid)";
+// Null if its schema is not published. Only SET SCHEMA alters that row of pg_depend.
+constexpr const char* kSchemaCover = R"((SELECT concat(p.oid, '/', (SELECT xmin FROM pg_depend
+    WHERE classid = 'pg_class'::regclass AND objid = c.oid AND refclassid::bigint = 'pg_namespace'::regclass::bigint LIMIT 1))
+  FROM pg_publication_namespace AS p WHERE pnnspid = n.oid AND pnpubid = $1::bigint::oid))";
 
 // ATTACH PARTITION alters the columns in the command that adds this row, and PARTITION OF does not.
 constexpr const char* kParents =
@@ -60,7 +62,7 @@ constexpr const char* kParents =
 // A rewrite also replaces the indexes, whose rows of pg_class change for fewer other reasons.
 constexpr const char* kDetails = R"(SELECT c.oid,
   (SELECT json_agg(json_build_array(attname, xmin::text::bigint, atthasmissing, attnum, concat_ws(' ', atttypid || '/' || atttypmod,
-      (SELECT d.oid FROM pg_attrdef AS d WHERE atthasdef AND adrelid = attrelid AND adnum = attnum))) ORDER BY attnum)
+      (SELECT d.oid FROM pg_attrdef AS d WHERE atthasdef AND adrelid = attrelid AND adnum = attnum)), attgenerated <> '') ORDER BY attnum)
     FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
   has_schema_privilege(c.relnamespace, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT'), {0},
   c.relreplident = 'f' OR EXISTS (SELECT FROM pg_index AS i WHERE i.indrelid = c.oid AND i.indisvalid AND i.indimmediate
@@ -74,8 +76,10 @@ constexpr const char* kDetails = R"(SELECT c.oid,
     WHERE x.oid = (SELECT min(indexrelid::bigint)::oid FROM pg_index WHERE indrelid = c.oid)), c.xmin)::text::bigint END,
   (SELECT xmin::text::bigint FROM pg_type WHERE oid = c.reltype),
   (SELECT json_object_agg(e.oid, hashtext(e.enumlabel::text)) FROM pg_enum AS e WHERE e.enumtypid = ANY(ARRAY(
-    SELECT (SELECT coalesce(nullif(typelem, 0), nullif(typbasetype, 0), oid) FROM pg_type WHERE oid = a.atttypid)
-    FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attnum > 0 AND a.atttypid >= 16384)))
+    WITH RECURSIVE t(id) AS (SELECT atttypid FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND atttypid >= 16384
+      UNION SELECT (SELECT greatest(typelem, typbasetype) FROM pg_type WHERE oid = id) FROM t WHERE id >= 16384)
+    SELECT id FROM t))),
+  c.relreplident = 'f'
 FROM unnest($1::text::oid[]) AS u JOIN pg_class AS c ON c.oid = u LEFT JOIN LATERAL ({1}) AS k ON true)";
 
 uint32_t id_in(const Value& value) { return static_cast<uint32_t>(sql::integer(value)); }
@@ -93,9 +97,12 @@ Listed listed_in(const List& row, const Options& options) {
   out.created_by = id_in(row[6]);
   out.entry = row[7].to_text();
   out.published_by = id_in(row[8]);
-  out.covered = is_true(row[10]);
+  out.covered = !row[11].is_null();
+  if (out.entry.empty()) out.cover = row[11].to_text();
   out.filtered = is_true(row[9]) && !out.covered;
-  out.seems_detached = is_true(row[11]);
+  if (row[10].is_list())
+    for (const Value& number : *row[10].as_list()) out.published_columns.push_back(id_in(number));
+  out.seems_detached = is_true(row[12]);
   out.captured = options.captures(out.schema, out.table);
   return out;
 }
@@ -109,7 +116,7 @@ void add_details(Listed& table, const List& row) {
     for (const Value& entry : *row[1].as_list()) {
       const List& column = *entry.as_list();
       table.columns.push_back({column[0].to_text(), later(column[1]), is_true(column[2]),
-                               id_in(column[3]), column[4].to_text()});
+                               id_in(column[3]), column[4].to_text(), is_true(column[5])});
     }
   table.readable = is_true(row[2]);
   table.hides_rows = is_true(row[3]);
@@ -120,21 +127,23 @@ void add_details(Listed& table, const List& row) {
   table.file = id_in(row[8]);
   table.rewritten_by = later(row[9]);
   table.renamed_by = later(row[10]);
+  table.identity_is_full = is_true(row[12]);
   if (row[11].is_object())
     for (const auto& [label, hash] : *row[11].as_object()) table.labels[id_in(label)] = id_in(hash);
 }
 
 async<Result<void>> list_tables(sql::Database& database, const Options& options, const List& head,
                                 Listing& out) {
-  const char* covered = sql::integer(head[7]) >= 150'000 ? kInPublishedSchema : "false";
-  if (is_true(head[9])) covered = "true";
+  const char* covered = sql::integer(head[7]) >= 150'000 ? kSchemaCover : "NULL";
+  if (is_true(head[9])) covered = "''";
   std::vector<sql::Command> commands;
   commands.push_back({kByIndex, {}});
   commands.push_back({sql::fill_arguments(kTables, {covered}), {head[4]}});
   commands.push_back({kParents, {}});
   if (out.loads_table != 0)
-    commands.push_back(
-        {"SELECT split_part(stamp, '/', 1), name FROM " + options.loads_table(), {}});
+    commands.push_back({std::string("SELECT split_part(stamp, '/', 1), name, ") +
+                            (out.stores_looks ? "seen" : "NULL") + " FROM " + options.loads_table(),
+                        {}});
   const Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));
   if (!found) co_return found.error();
   for (const List& row : (*found)[1].rows)
@@ -147,8 +156,11 @@ async<Result<void>> list_tables(sql::Database& database, const Options& options,
     if (parent.partitioned) child.parent = parent.id;
     if (is_true(row[3]) || id_in(row[2]) != child.created_by) child.attached_by = id_in(row[2]);
   }
+  const Listed* const loads = out.find(out.loads_table);
+  out.loads_name = loads && loads->schema != "public" ? loads->sql_name : options.loads_table();
   if (out.loads_table != 0)
-    for (const List& row : found->back().rows) out.known[id_in(row[0])] = row[1].to_text();
+    for (const List& row : found->back().rows)
+      out.known[id_in(row[0])] = {row[1].to_text(), row[2].to_text()};
   co_return Result<void>();
 }
 
@@ -181,6 +193,15 @@ async<Result<void>> list_details(sql::Database& database, Listing& out) {
 
 bool Listed::has_column(const std::string& column) const {
   return std::ranges::count(columns, column, &Column::name) > 0;
+}
+
+std::vector<std::string> Listed::key_names() const {
+  std::vector<std::string> out;
+  const auto numbers = fields_of(trim(key, "{}"), ',');
+  for (const Column& column : columns)
+    if (std::ranges::count(numbers, std::to_string(column.number)) > 0) out.push_back(column.name);
+  std::ranges::sort(out);
+  return out;
 }
 
 bool Listed::has_columns(const std::vector<std::string>& names) const {

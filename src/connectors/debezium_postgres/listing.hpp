@@ -22,8 +22,10 @@ struct Listed {
     uint32_t number = 0;
     std::string
         form{};  // its type, and behind a space the oid of its default, which ALTER TYPE renews
+    bool generated = false;
   };
   bool has_column(const std::string& column) const;
+  std::vector<std::string> key_names() const;
   bool has_columns(const std::vector<std::string>& names) const;
 
   uint32_t id = 0;
@@ -37,14 +39,16 @@ struct Listed {
   std::string entry;  // its oid in pg_publication_rel; can be empty
   uint32_t published_by = 0;
   bool covered = false;  // the publication has all tables, or all of its schema
+  std::string cover;     // changes if the table leaves that schema, or the schema the publication
   bool filtered = false;
+  std::vector<uint32_t> published_columns;  // their numbers; empty: all
   bool captured = false;
   bool seems_detached = false;
 
   // Only of captured tables, their partitions, and those that seem detached.
   std::vector<Column> columns;
   std::map<uint32_t, uint32_t> labels;  // of the enums in its columns: a hash for each oid
-  bool readable = false, hides_rows = false, has_identity = false;
+  bool readable = false, hides_rows = false, has_identity = false, identity_is_full = false;
   std::string generated;  // s or v if its key or identity has a stored or a virtual column
   std::string key;        // the numbers of its columns
   bool deferrable = false;
@@ -57,6 +61,10 @@ struct Listing {
   const Listed* find(uint32_t id) const;
   // The partitions that have the rows of `table`, or itself.
   std::vector<const Listed*> leaves(const Listed& table) const;
+  std::string looks_ddl() const {
+    return "ALTER TABLE " + loads_name +
+           " ADD IF NOT EXISTS seen text, ADD IF NOT EXISTS doubt text;";
+  }
 
   std::map<uint32_t, Listed> tables;
   std::vector<uint32_t> detached;  // those that seem so
@@ -67,9 +75,13 @@ struct Listing {
   uint32_t altered_by = 0;         // its options
   bool via_root = true;
   bool can_publish_generated = false, publishes_generated = false;
-  uint32_t loads_table = 0;               // its oid
-  bool stores_looks = false;              // it has the columns `seen` and `doubt`
-  std::map<uint32_t, std::string> known;  // the names under which that has the tables
+  uint32_t loads_table = 0;   // its oid
+  std::string loads_name;     // for a cure, whose session does not search the store schema
+  bool stores_looks = false;  // it has the columns `seen` and `doubt`
+  struct Row {
+    std::string name, seen;
+  };
+  std::map<uint32_t, Row> known;  // its rows, by the oids of their tables
 };
 
 struct Look {

@@ -74,15 +74,14 @@ bool is_cut(const sql::Rows& chunk) {
   return !chunk.rows.empty() && chunk.rows.back()[0].is_null();
 }
 
-std::vector<std::string> key_names(const Shape& shape) {
-  std::vector<std::string> out;
-  for (const size_t i : shape.key) out.push_back(shape.columns[i].name);
-  return out;
+std::string order_of(const Definition& table) {
+  return separated(table.key, ", ",
+                   [&](size_t i) { return table.columns[i].name + table.columns[i].sorting; });
 }
 
-// A position means nothing under another key, so it is stored behind the names.
-std::string position_text(const Shape& shape, List position) {
-  position.insert(position.begin(), separated(key_names(shape)));
+// A position means nothing in another order, so it is stored behind that.
+std::string position_text(const Definition& table, List position) {
+  position.insert(position.begin(), order_of(table));
   return to_json(std::move(position));
 }
 
@@ -99,8 +98,7 @@ std::string row_key(const Shape& shape, const List& row) {
 
 std::string loads_ddl(const Options& options) {
   return "CREATE TABLE IF NOT EXISTS " + options.loads_table() +
-         " (\n  name text PRIMARY KEY,\n  stamp text NOT NULL,\n  requested timestamptz,\n  begun timestamptz,\n  position text\n);\n" +
-         options.looks_ddl() + "\n";
+         " (\n  name text PRIMARY KEY,\n  stamp text NOT NULL,\n  requested timestamptz,\n  begun timestamptz,\n  position text,\n  seen text,\n  doubt text\n);\n";
 }
 
 sql::Command request_loads(const Options& options) {
@@ -241,7 +239,7 @@ async<Result<void>> Loader::await_writers(const std::string& leaves, Load& load)
 
 async<Result<void>> Loader::read_chunk(const std::string& leaves, Load& load) {
   const Shape& shape = *load.shape;
-  if (!load.position.empty() && load.position[0].raw() != separated(key_names(shape)))
+  if (!load.position.empty() && load.position[0].raw() != order_of(*load.definition))
     load.position.clear();
   load.rows = std::min(load.rows, options_.chunk_rows);
   const List position(load.position.begin() + (load.position.empty() ? 0 : 1), load.position.end());
@@ -311,7 +309,8 @@ void Loader::take_rows(Load& load, const sql::Rows& rows, const List& size) {
   } else if (rows.rows.size() == load.rows || is_cut(rows)) {
     for (const size_t i : shape.key) position.push_back(chunk_->rows.back().after[i]);
   }
-  if (!position.empty()) chunk_->progress.position = position_text(shape, std::move(position));
+  if (!position.empty())
+    chunk_->progress.position = position_text(*load.definition, std::move(position));
   load.rows = next_row_count(load.rows, largest, options_.chunk_rows);
 }
 

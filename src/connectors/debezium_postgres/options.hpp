@@ -55,10 +55,6 @@ struct Options {
   std::string marks() const { return table + "_mark"; }
   std::string loads_table() const { return table + "_tables"; }
   // Release 0.3.0 has made that table without these columns.
-  std::string looks_ddl() const {
-    return "ALTER TABLE " + loads_table() +
-           " ADD IF NOT EXISTS seen text, ADD IF NOT EXISTS doubt text;";
-  }
 
   std::string uri;
   Location where;

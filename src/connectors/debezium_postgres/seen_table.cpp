@@ -8,11 +8,12 @@ namespace drom::capture {
 // A JSON list of lists, each of which begins with its kind and a number.
 std::string SeenTable::text() const {
   List out;
-  out.emplace_back(List{"table", int64_t{id}, key, int64_t{publication_altered_by}});
+  out.emplace_back(List{"table", int64_t{id}, key, int64_t{publication_altered_by}, cover});
   for (const auto& [name, column] : columns) {
     const Listed::Column& one = column.listed;
     out.emplace_back(List{"column", int64_t{one.number}, name, one.form, int64_t{one.altered_by},
-                          one.filled, column.gone, column.former});
+                          one.filled, column.gone, one.generated,
+                          List(column.former.begin(), column.former.end())});
   }
   for (const auto& [oid, leaf] : leaves)
     out.emplace_back(List{"leaf", int64_t{oid}, leaf.name, int64_t{leaf.file}});
@@ -27,7 +28,7 @@ SeenTable SeenTable::parse(std::string_view text) {
   if (!entries || !entries->is_list()) return out;
   for (const Value& entry : *entries->as_list()) {
     List row = entry.is_list() ? *entry.as_list() : List();
-    row.resize(8);
+    row.resize(9);
     const auto number = [&row](size_t i) { return static_cast<uint32_t>(sql::integer(row[i])); };
     const std::string_view kind = row[0].raw();
     const std::string name = row[2].to_text();
@@ -35,11 +36,15 @@ SeenTable SeenTable::parse(std::string_view text) {
       out.id = number(1);
       out.key = name;
       out.publication_altered_by = number(3);
+      out.cover = row[4].to_text();
     }
-    if (kind == "column")
-      out.columns[name] = {{name, number(4), row[5] == Value(true), number(1), row[3].to_text()},
-                           row[6] == Value(true),
-                           row[7].to_text()};
+    if (kind == "column") {
+      const auto flag = [&row](size_t i) { return row[i] == Value(true); };
+      Column& column = out.columns[name];
+      column = {{name, number(4), flag(5), number(1), row[3].to_text(), flag(7)}, flag(6)};
+      if (row[8].is_list())
+        for (const Value& former : *row[8].as_list()) column.former.insert(former.to_text());
+    }
     if (kind == "leaf") out.leaves[number(1)] = {name, number(3)};
     if (kind == "label") out.labels[number(1)] = number(2);
   }
@@ -47,13 +52,16 @@ SeenTable SeenTable::parse(std::string_view text) {
 }
 
 SeenTable SeenTable::next(const Listing& listing, const Listed& table) const {
-  SeenTable out{table.id, listing.altered_by, table.key, columns, {}, table.labels};
+  SeenTable out{table.id, listing.altered_by, table.key, table.cover, columns, {}, table.labels};
   for (auto& [name, column] : out.columns) column.gone = true;
   for (const Listed::Column& now : table.columns) {
-    const Column* const renamed =
-        id == table.id && !columns.contains(now.name) ? find(now.number) : nullptr;
     Column& column = out.columns[now.name];
-    column = {now, false, renamed ? renamed->listed.name : column.former};
+    column.listed = now;
+    column.gone = false;
+    const Column* const before = id == table.id ? find(now.number) : nullptr;
+    if (!before || before->listed.name == now.name) continue;
+    column.former.insert(before->listed.name);
+    column.former.insert(before->former.begin(), before->former.end());
   }
   for (const Listed* leaf : listing.leaves(table)) out.leaves[leaf->id] = {leaf->name, leaf->file};
   return out;
@@ -71,15 +79,14 @@ std::string SeenTable::protected_origin(const Options& options, const std::strin
   if (options.protects(prefix + column)) return {};
   for (const auto& [oid, leaf] : leaves)
     if (std::string name = leaf.name + "." + column; options.excludes_or_masks(name)) return name;
-  auto at = columns.find(column);
+  const auto at = columns.find(column);
   // A name that came and went between two looks can have been that of any column.
   if (at == columns.end())
     for (const auto& [name, other] : columns)
       if (options.excludes_or_masks(prefix + name)) return name;
-  for (size_t left = columns.size(); left > 0 && at != columns.end(); --left) {
-    if (options.excludes_or_masks(prefix + at->first)) return at->first;
-    at = columns.find(at->second.former);
-  }
+  if (at != columns.end())
+    for (const std::string& name : at->second.former)
+      if (options.excludes_or_masks(prefix + name)) return name;
   return {};
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -13,7 +14,7 @@ struct SeenTable {
   struct Column {
     Listed::Column listed;
     bool gone = false;
-    std::string former{};  // the name that the column had before it got this new one
+    std::set<std::string> former{};  // the other names of the columns that have had this one
   };
   struct Leaf {
     std::string name;
@@ -32,7 +33,7 @@ struct SeenTable {
 
   uint32_t id = 0;  // 0: it was never seen
   uint32_t publication_altered_by = 0;
-  std::string key;
+  std::string key, cover;
   std::map<std::string, Column> columns;  // by each name that one has had
   std::map<uint32_t, Leaf> leaves;
   std::map<uint32_t, uint32_t> labels;  // as in Listed

@@ -18,7 +18,8 @@ FROM {0} AS m ORDER BY serial DESC LIMIT 1)";
 
 constexpr const char* kLogOfMarks =
     R"(SELECT oid::bigint, left(pg_walfile_name(pg_current_wal_lsn()), 8),
-  pg_current_wal_insert_lsn()::text, format('%s.%I', relnamespace::regnamespace, relname), EXISTS (SELECT FROM {0})
+  pg_current_wal_insert_lsn()::text, format('%s.%I', relnamespace::regnamespace, relname), EXISTS (SELECT FROM {0}),
+  relnamespace::regnamespace::text
 FROM pg_class WHERE oid = $1::text::regclass)";
 
 // Empty if the server does not tell this user.
@@ -71,6 +72,7 @@ async<Result<SlotFacts>> read_slot(sql::Database& database, const Options& optio
   out.history = {*system, server[0].to_text(), server[1].to_text()};
   out.log_end = sql::parse_lsn(server[2].raw()).value_or(0);
   out.marks = server[3].to_text();
+  out.loads = server[5].to_text() + "." + options.loads_table();
   out.has_begun = server[4] == Value(true) && found->front().rows.empty();
   for (const List& row : found->front().rows) {
     if (const std::optional<sql::Lsn> lsn = sql::parse_lsn(row[0].raw()))
@@ -167,8 +169,8 @@ async<Result<void>> carry_out(sql::Database& database, Log& log, const Options& 
     log.warn(
         options.uri,
         "replication slot " + options.slot +
-            " goes on after a failover or recovery; if that has undone changes that were sent, empty the copy and load it again: " +
-            request_loads(options).sql + ";");
+            " goes on after a failover or recovery; if that has undone changes that were sent, empty the copy and load it again: UPDATE " +
+            facts.loads + " SET requested = now();");
   if (plan.reloads) {
     log.error(options.uri, gap_error(options, facts, plan.gap, plan.unusable).what +
                                "; all tables are loaded again");

@@ -11,7 +11,7 @@ namespace drom::capture {
 struct SlotFacts : outbox::SlotFacts {
   WallTime checkpoint_time{};  // of the commit at its place
   std::string note;            // its LookNote
-  std::string marks;           // the table of checkpoints, with its schema
+  std::string marks, loads;    // the tables of checkpoints and of loads, with their schema
   // The reader has no checkpoint, but has entered its tables, as it does before it makes a slot.
   bool has_begun = false;
 };

@@ -110,7 +110,8 @@ class CaptureSource final : public outbox::LogSource {
       mark.place = one.place;
       mark.s1 = options_.slot;
       mark.system = history_;
-      mark.last_id = one.time.time_since_epoch() / milliseconds(1);
+      // A stream that has brought nothing yet has no time.
+      if (one.time != WallTime()) mark.last_id = one.time.time_since_epoch() / milliseconds(1);
     }
     const int64_t generation = generation_;
     uint64_t looks = 0;
@@ -185,7 +186,7 @@ class CaptureSource final : public outbox::LogSource {
     if (options_.create_table && listing.loads_table != 0 && !listing.stores_looks) {
       std::vector<sql::Command> commands;
       commands.push_back({"SELECT set_config('lock_timeout', '2s', true)", {}});
-      commands.push_back({options_.looks_ddl(), {}});
+      commands.push_back({listing.looks_ddl(), {}});
       // The reader works without the columns, and its survey warns.
       [[maybe_unused]] const auto added = co_await database_.execute_all(std::move(commands));
     }

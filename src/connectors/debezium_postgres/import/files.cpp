@@ -77,6 +77,13 @@ void add_settings(Settings settings, Documents& out) {
   out.push_back({std::move(server)});
 }
 
+// Connect does not get a setting that stands beside `config`, but its author meant it to hold.
+void add_misplaced(const Object& around, const std::string& prefix, Settings& paths) {
+  for (const auto& [name, value] : around)
+    if (name.find('.') != kNone)
+      paths[(prefix + "config.misplaced ").append(name)] = value.to_text();
+}
+
 void add_tree(const Value& tree, Documents& out) {
   if (tree.is_list())
     for (const Value& item : *tree.as_list()) add_tree(item, out);
@@ -84,9 +91,12 @@ void add_tree(const Value& tree, Documents& out) {
   if (const Value* const items = tree.as_object()->find("items")) return add_tree(*items, out);
   Settings paths;
   add_paths("", tree, paths);
+  for (const auto& [name, value] : *tree.as_object())
+    if (name == "spec" && value.is_object()) add_misplaced(*value.as_object(), "spec.", paths);
   if (paths.contains("kind")) return add_strimzi_resource(std::move(paths), out);
   const Value* const config = tree.as_object()->find("config");
   if (!config || !config->is_object()) return add_settings(std::move(paths), out);
+  add_misplaced(*tree.as_object(), "", paths);
   Settings settings = take_below(paths, "config.");
   settings.insert(paths.extract("name"));
   add_settings(std::move(settings), out);

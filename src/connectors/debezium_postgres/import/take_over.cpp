@@ -220,6 +220,10 @@ class Planner {
         draft_.refuse("column.mask.hash.***", "its name must end with ALGORITHM.with.salt.SALT");
         continue;
       }
+      if (columns.find('=') != kNone && columns.find("(?") == kNone) {
+        draft_.refuse("column.mask.hash.***", "escape each colon and space in its salt with \\");
+        continue;
+      }
       const std::string number = std::to_string(++count);
       const std::string name = "column.mask.hash." + rest.substr(0, at) + "." + number;
       add_record_setting(name, columns);

@@ -148,8 +148,8 @@ class Long(Migrations):
         self.until(lambda: self.cluster.count("drom_capture_shop") == 2, "the update is held too")
 
     def test_a_renamed_label_gets_the_warning_and_an_added_one_does_not(self):
-        self.sql("".join(f"CREATE TYPE e{n} AS ENUM ('a'); CREATE TABLE t{n} (id integer PRIMARY KEY, e e{n}{'[]' * n});"
-                         for n in range(3)))
+        self.sql("".join(f"CREATE TYPE e{n} AS ENUM ('a'); CREATE DOMAIN d{n} AS e{n}; CREATE TABLE t{n} (id integer PRIMARY KEY, e {kind});"
+                         for n, kind in enumerate(("e0", "e1[]", "d2[]"))))
         self.start("public.t.")
         self.stop_after_loads()
         self.sql("ALTER TYPE e0 ADD VALUE 'b'; ALTER TYPE e1 RENAME VALUE 'a' TO 'b'")
@@ -176,6 +176,60 @@ class Long(Migrations):
         self.sql("ALTER TABLE items_all ATTACH PARTITION items DEFAULT; UPDATE items SET c = 4")
         self.assertEqual(self.bodies(1), [{"id": 1, "c": 4}])
 
+    def test_a_protected_column_stays_hidden_when_names_change_in_two_ways(self):
+        self.sql("".join(f"CREATE TABLE t{n} (id integer PRIMARY KEY, v text, pin text); INSERT INTO t{n} VALUES ({n}, 'a', 'secret');"
+                         for n in range(4)) + "CREATE PUBLICATION dbz_publication FOR ALL TABLES")
+        route, options = ["public.t.*"], {"columnExcludeList": r"public.t\d.pin"}
+        self.start(*route, **options, signalPollIntervalMs="1m")
+        self.got(4)
+        self.sql("ALTER TABLE t0 RENAME pin TO x; ALTER TABLE t0 RENAME v TO pin; ALTER TABLE t0 RENAME x TO v; UPDATE t0 SET id = id")
+        self.assertEqual(self.bodies(1), [{"id": 0}])
+        self.sql("ALTER TABLE t1 DROP v; ALTER TABLE t1 RENAME pin TO v; UPDATE t1 SET id = id")
+        self.assertEqual(self.bodies(1), [{"id": 1}])
+        self.stop_after_loads()
+        self.sql("ALTER TABLE t2 RENAME pin TO code; ALTER TABLE t2 RENAME TO t2_new; UPDATE t2_new SET v = 'b'")
+        self.sql("ALTER TABLE t3 RENAME TO t3_old; UPDATE t3_old SET v = 'b'; DROP TABLE t3_old")
+        self.start(*route, **options)
+        self.assertEqual(self.bodies(1), [{"id": 3, "v": "b"}])
+        self.says("table public.t2_new is left out", "column public.t3_old.pin is left out")
+
+    def test_a_load_begins_anew_when_its_key_sorts_otherwise(self):
+        self.sql("CREATE EXTENSION citext; CREATE TABLE items (id text COLLATE \"C\" PRIMARY KEY); INSERT INTO items VALUES ('a'), ('B')")
+        self.start("public.items", snapshotMode="no_data")
+        collation = self.sql("SELECT '\"C\"'::regcollation::oid")[0][0]
+        for migration, wanted in ("", ["a"]), ("ALTER TABLE items ALTER id TYPE citext;", ["B", "a"]):
+            self.stop_after_loads()
+            self.sql(f"""{migration} UPDATE drom_capture_shop_tables SET requested = now(), begun = now(),
+                position = '["id {collation}", "B"]'""")
+            self.start("public.items", snapshotMode="no_data")
+            self.assertEqual([body["id"] for body in self.bodies(len(wanted))], wanted)
+
+    def test_it_says_what_the_publication_leaves_out(self):
+        if int(self.sql("SHOW server_version_num")[0][0]) < 150000:
+            self.skipTest("needs PostgreSQL 15")
+        self.sql("CREATE SCHEMA s;" + "".join(f"CREATE TABLE {name} (id integer PRIMARY KEY, n integer);"
+                                              for name in ("t0", "t1", "t2", "s.t3", "s.t4")))
+        self.sql("CREATE PUBLICATION dbz_publication FOR TABLE t0 WHERE (id < 3), t1 (id), t2 (id)")
+        route, options = [r".*\.t\d"], {"columnExcludeList": "public.t2.n", "publicationAutocreateMode": "disabled"}
+        self.prepare("public.t.", **options)
+        self.assertCountEqual(re.findall("leaves out (.*) of table public.(t.)", self.drom("doctor")), [("rows", "t0"), ("column n", "t1")])
+        self.sql("ALTER PUBLICATION dbz_publication SET TABLE t0, t1, t2, TABLES IN SCHEMA s")
+        self.start(*route, **options)
+        self.stop_after_loads()
+        self.sql("ALTER TABLE s.t3 SET SCHEMA public; ALTER TABLE t3 SET SCHEMA s")
+        self.assertEqual(re.findall(r"table (\S+) can differ", self.start(*route, **options).log()), ["s.t3"])
+        self.sql("ALTER PUBLICATION dbz_publication DROP TABLES IN SCHEMA s; ALTER PUBLICATION dbz_publication ADD TABLES IN SCHEMA s")
+        self.says("s.t4 can differ from it: the publication was altered")
+
+    def test_the_status_of_a_copy_names_a_partition_whose_deletes_lack_the_key(self):
+        self.sql(f"{PARTS}; ALTER TABLE first ALTER n SET NOT NULL; CREATE UNIQUE INDEX other ON first (n)")
+        self.sql("ALTER TABLE first REPLICA IDENTITY USING INDEX other")
+        self.start("public.parts", truncateBeforeLoad=True)
+        self.until(lambda: "tables or changes are left out" in self.drom("status"), "the status has it")
+        self.assertEqual(re.findall(r"partition (\S+) of table public.parts has another", self.drom("doctor")), ["public.first"])
+        self.sql("ALTER TABLE first REPLICA IDENTITY FULL")
+        self.until(lambda: "left out" not in self.drom("status"), "the cure works")
+
     def test_a_take_over_can_leave_the_choice_of_tables_to_the_publication(self):
         self.sql(f"{ITEMS}; CREATE TABLE hidden (id integer PRIMARY KEY); CREATE PUBLICATION dbz_publication FOR TABLE items")
         self.sql(f"SELECT pg_create_logical_replication_slot('{self.slot}', 'pgoutput')")
@@ -194,14 +248,16 @@ class Long(Migrations):
         for n in range(10):
             self.sql(f"CREATE TABLE t{n} (id integer PRIMARY KEY, v text)")
             self.sql(f"ALTER TABLE t{n} ADD c integer DEFAULT 1")
+        self.sql("CREATE TABLE tg (id integer PRIMARY KEY, g integer GENERATED ALWAYS AS (id * 2) STORED)")
         self.start("public.t.")
         self.stop_after_loads()
         for n, migration in enumerate(harmless + untold):
             self.sql(migration.format(f"t{n}"))
+        self.sql("ALTER TABLE tg ALTER g DROP EXPRESSION")
         engine = self.start("public.t.")
-        self.assertEqual(re.findall(r"table public.t(.) can differ", engine.log()), list("6789"))
+        self.assertEqual(re.findall(r"table public.t(.) can differ", engine.log()), list("6789g"))
         self.says("ALTER TABLE public.t9 REPLICA IDENTITY FULL;")
-        self.until(lambda: "public.t6 and of 3 other tables" in self.drom("status"), "the status has them")
+        self.until(lambda: "public.t6 and of 4 other tables" in self.drom("status"), "the status has them")
         self.sql("UPDATE drom_capture_shop_tables SET doubt = NULL")
         self.until(lambda: re.search(r"tables_inexact\S* 0", engine.page("/metrics")[1]), "they are dismissed")
         self.sql("ALTER PUBLICATION dbz_publication SET (publish = 'insert'); "

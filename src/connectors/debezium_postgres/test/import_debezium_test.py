@@ -124,6 +124,15 @@ class Printed(Importing):
                      "transforms.r.regex": "(?<ALL>.*)", "transforms.r.replacement": "${STAGE}.${ALL}"},
                     {MORE + "transforms.r.replacement": "{{env:STAGE}}.${ALL}"})
 
+    def test_a_protecting_setting_that_connect_would_misread_is_named(self):
+        beside = {"column.exclude.list": "public.a.pin", "tasks.max": 1}
+        for text in (json.dumps({"config": CONNECTOR} | beside),
+                     resource("KafkaConnector", "shop", {"class": CLASS, "config": CONNECTOR} | beside)):
+            self.assertEqual(self.convert(WORKER, text, code=1), {})
+            self.assertEqual(re.findall("not honoured: (.*?):", self.said), ["misplaced column.exclude.list"])
+        self.convert(WORKER, CONNECTOR | {"column.mask.hash.MD5.with.salt.a:s3cret": "public.a.pin"}, code=1)
+        self.assertIn("escape each colon", self.said)
+
     def test_without_a_setting_that_may_protect_data_the_route_is_only_comments(self):
         for settings in ({"transforms": "t", "transforms.t.type": "org.example.Encrypt", "transforms.t.key": "s3cret"},
                          {"transforms": "t", "transforms.t.type": "io.debezium.transforms.Filter"}, {"transforms": "${env:CHAIN}"},

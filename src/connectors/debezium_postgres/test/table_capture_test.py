@@ -103,6 +103,9 @@ class Changes(Capture):
         self.start("public.items", createTable=False)
         self.assertEqual(self.got(1), [("r", {"id": 1}, {"id": 1, "n": 0})])
         self.assertEqual(self.sql("SELECT DISTINCT schemaname FROM pg_tables WHERE tablename LIKE 'drom%'"), [["drom"]])
+        self.sql("ALTER TABLE items ADD m integer DEFAULT 1")
+        self.sql(self.until(lambda: re.search("load it again: (UPDATE .*;)", self.engine.log()), "the warning")[1])
+        self.assertEqual(self.got(1), [("r", {"id": 1}, {"id": 1, "n": 0, "m": 1})])
 
     def test_a_failing_change_holds_its_key_and_a_truncate_until_it_is_edited(self):
         self.sql("CREATE TABLE items (id integer PRIMARY KEY, n integer, bytes bytea)")
