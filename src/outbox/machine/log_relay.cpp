@@ -174,6 +174,12 @@ void LogRelay::fail(uint64_t seq, Entry& e, relay::Settled settled, SteadyTime n
     put_back(seq, e);
     return;
   }
+  // Held rows return key by key, so those of a topic that is still being created would lose their order.
+  if (policy_.in_log_order && settled.kind == ErrorKind::denied && !settled.destination) {
+    target_.pause(verdict.delay, now);
+    put_back(seq, e);
+    return;
+  }
   Hold how;
   how.to = verdict.next;
   how.attempts = verdict.counts ? 1 : 0;

@@ -124,6 +124,21 @@ TEST_F(LogRelayTest, InLogOrderRowsOverlapAndRepeatBehindARetriedOne) {
   EXPECT_EQ(take(), (Ids{2, 4}));
 }
 
+TEST_F(LogRelayTest, InLogOrderDeniedRowsKeepTheirPlaces) {
+  policy.in_log_order = true;
+  reset();
+  lead();
+  feed({row(1, "a"), row(2, "b"), row(3, "a"), row(4, "c")});
+  EXPECT_EQ(take(3), (Ids{1, 2, 3}));
+  for (const int64_t id : {2, 1, 3}) settle(id, relay::Fate::failed, ErrorKind::denied);
+  EXPECT_EQ(take(), Ids());
+  now += seconds(2);
+  Ids sent;
+  for (Ids next = take(); !next.empty(); next = take())
+    for (const int64_t id : next) done(sent.emplace_back(id));
+  EXPECT_EQ(sent, (Ids{1, 2, 3, 4}));
+}
+
 TEST_F(LogRelayTest, ACheckpointIsTheContiguousPrefix) {
   lead();
   feed({row(1), row(2), row(3)});
