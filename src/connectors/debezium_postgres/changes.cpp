@@ -8,6 +8,16 @@ namespace drom::capture {
 
 using Kind = sql::WalEvent::Kind;
 
+namespace {
+
+bool changes_key(const Shape& shape, const sql::WalEvent& update) {
+  return !update.old.empty() && std::ranges::any_of(shape.key, [&](size_t i) {
+    return !update.values[i].is_null() && update.old[i] != update.values[i];
+  });
+}
+
+}  // namespace
+
 void Changes::restart() {
   add({});
   here_ = {};
@@ -130,7 +140,12 @@ void Changes::add_change(char operation, const sql::WalRelation& relation, sql::
   in_record_ = std::exchange(record_, event.lsn) == event.lsn ? in_record_ + 1 : 0;
   ++here_.nth;
   const ShapePtr& shape = tables_[relation.id].shape;
-  if (!move_to(here_) || !shape || options_.skips(operation)) return;
+  if (!move_to(here_) || !shape) return;
+  // Debezium's router takes a row with a new key for a new event. Release 0.3.0 had no converters.
+  if (operation == 'u' && options_.router && options_.records->has_schemas() &&
+      changes_key(*shape, event))
+    operation = 'c';
+  if (options_.skips(operation)) return;
   Change change{shape, operation, std::move(event.old), std::move(event.values)};
   for (const size_t i : event.unchanged) {
     if (!change.before.empty()) change.after[i] = change.before[i];

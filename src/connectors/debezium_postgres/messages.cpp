@@ -249,7 +249,7 @@ class Messages::Writer {
     }
     columns[kColHeaders] = std::move(headers);
     if (!options_.records->converts()) return true;
-    const Content content{none_, after(), none_, none_};
+    const Content content{none_, after(), none_, change_.before};
     // Its retry would send the row as it is, past the transforms.
     if (error) {
       if (!options_.records->transforms.empty()) messages_.error_ = error;
@@ -305,7 +305,8 @@ bool Messages::write(RecordPlan& plan, const Content& content, Object& headers, 
   for (auto& [name, form] : plan.headers) {
     std::optional<Value> value = write(form, settings.value, content, headers);
     if (!value) return false;
-    headers.set(name, std::move(*value));
+    headers.erase(name);  // so that they have the order of the plan
+    headers.append(name, std::move(*value));
   }
   std::optional<Value> key = write(plan.key, settings.key, content, headers);
   std::optional<Value> value = key ? write(plan.value, settings.value, content, headers) : key;

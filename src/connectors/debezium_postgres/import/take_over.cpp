@@ -124,8 +124,12 @@ class Planner {
   void read_removed_names() {
     Settings& settings = draft_.settings;
     if (!version_ && !settings.contains("topic.prefix") &&
-        settings.contains("database.server.name"))
+        settings.contains("database.server.name")) {
       version_ = {1, 9};
+      draft_.note(
+          "database.server.name",
+          "without topic.prefix only Debezium 1 runs this file, so the route does as 1.9 does");
+    }
     if (version_ && version_->first < 2) {
       if (settings.contains("database.server.name")) settings.erase("topic.prefix");
       settings.emplace("schema.name.adjustment.mode", "avro");
@@ -181,6 +185,9 @@ class Planner {
       }
       chain.push_back(alias);
       records_[prefix + "type"] = type;
+      if (version_ && *version_ < std::pair(3, 2) && type.ends_with(".ExtractNewRecordState") &&
+          !options.contains("delete.tombstone.handling.mode"))
+        records_[prefix + "delete.handling.mode"] = "drop";  // their default
       for (const auto& [option, value] : options)
         if (!is_among(option, {"drop.tombstones", "delete.handling.mode"}) ||
             still_holds(prefix + option, {3, 2}))
@@ -202,6 +209,9 @@ class Planner {
     for (const auto& [name, value] : options) {
       if (const OptionSpec* const option = name.find('.') == kNone ? nullptr : find_option(name))
         set_option(prefix + name, *option, value);
+      else if (name == "table.field.event.payload.id" &&
+               value == setting_of(options, "table.field.event.key"))
+        draft_.note(prefix + name, "left out; table.field.event.key names the same column");
       else
         draft_.refuse(prefix + name, "not supported");
     }

@@ -192,7 +192,8 @@ Result<RecordPlan*> TableRecords::plan_event(const std::string& topic, bool has_
                                              const Content& content) {
   const auto& [table, event] = *options_.router;
   const bool tombstone = !has_body && event.tombstone_on_empty;
-  std::string kind = (tombstone ? "-" : "+") + to_json(topic);
+  std::string kind =
+      (tombstone ? "-" : "+") + to_json(topic) + (content.other_key.empty() ? '-' : 'k');
   add_traits(kind, content);
   for (const std::optional<size_t>& extra : {event.topic, event.schema_version})
     if (extra) append_json(kind, content.after[named_column(table.extras[*extra], content).column]);
@@ -201,6 +202,8 @@ Result<RecordPlan*> TableRecords::plan_event(const std::string& topic, bool has_
     return &known->second;
   Draft draft{content, topic, named_column(table.key, content),
               tombstone ? Part() : event_value(content)};
+  if (!content.other_key.empty())
+    draft.headers.emplace_back(key_part(From::other_key, content)).field = other_key_header('c');
   draft.headers.emplace_back().field = "id";
   for (const outbox::PlacedField& one : event.placed)
     if (one.placement == outbox::PlacedField::Placement::header)

@@ -113,6 +113,14 @@ class Printed(Importing):
                         flags=["--debezium-version", version] if version else [])
         self.assertRegex(self.said, "(?s)column.blacklist: .*delete.handling.mode: .*--debezium-version")
 
+    def test_a_file_for_debezium_1_gets_its_defaults_and_a_note(self):
+        old = {"topic.prefix": None, "database.server.name": "old", "transforms": "o,u",
+               "transforms.o.type": "io.debezium.transforms.outbox.EventRouter", "transforms.o.table.field.event.key": "a",
+               "transforms.o.table.field.event.payload.id": "a", "transforms.u.type": "io.debezium.transforms.ExtractNewRecordState"}
+        got = self.convert(WORKER, {name: value for name, value in (CONNECTOR | old).items() if value})
+        self.assertEqual(got[MORE + "transforms.u.delete.handling.mode"], "drop")
+        self.assertIn("the route does as 1.9 does", self.said)
+
     def test_no_reference_stays_as_a_pattern(self):
         for written, placeholders in {"a,${env:B},${vars:C}": "a,{{env:B}},{{env:C}}", "${A:x},$B,c$": "{{env:A:x}},{{env:B}},c$",
                                       "a,${configmaps:space/lists:b}": "a,{{configmap:lists/b}}",

@@ -281,8 +281,9 @@ class Records(Capture):
         expands = {"transforms.o.table.expand.json.payload": "true"}
         self.compare(
             "CREATE TABLE outbox (id uuid PRIMARY KEY, aggregatetype text, aggregateid text NOT NULL, type text, payload jsonb)",
-            [f"INSERT INTO outbox VALUES (gen_random_uuid(), 'order', 'k', 'made', {payload})" for payload in payloads],
-            *(("outbox.event.order", 4, router | settings) for settings in (
+            [f"INSERT INTO outbox VALUES (gen_random_uuid(), 'order', 'k', 'made', {payload})" for payload in payloads]
+            + ["UPDATE outbox SET id = gen_random_uuid() WHERE payload = '7'; UPDATE outbox SET type = 'seen'"],
+            *(("outbox.event.order", 5, router | settings) for settings in (
                 {}, expands | {"key.converter": STRING, "transforms.o.route.tombstone.on.empty.payload": "true"},
                 expands | {"transforms.o.table.fields.additional.placement": "type:envelope:kind,type:header",
                            "transforms.o.table.json.payload.null.behavior": "optional_bytes"},
