@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hex.hpp"
+#include "connectors/debezium_postgres/record_settings.hpp"
 
 namespace drom::capture {
 

@@ -175,7 +175,7 @@ Result<void> read_filter(const Config& config, const std::string& subject, NameF
 }
 
 void read_snapshot_mode(const Config& config, Options& out) {
-  const std::string mode = config.text("snapshotMode");
+  const std::string& mode = config.text("snapshotMode");
   const bool by_flags = mode == "configuration_based";
   const auto is_set = [&](const std::string& name) {
     return by_flags && config.flag("snapshotModeConfigurationBased" + name);

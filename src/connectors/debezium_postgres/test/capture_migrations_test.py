@@ -148,7 +148,8 @@ class Long(Migrations):
         self.until(lambda: self.cluster.count("drom_capture_shop") == 2, "the update is held too")
 
     def test_a_renamed_label_gets_the_warning_and_an_added_one_does_not(self):
-        self.sql("".join(f"CREATE TYPE e{n} AS ENUM ('a'); CREATE DOMAIN d{n} AS e{n}; CREATE TABLE t{n} (id integer PRIMARY KEY, e {kind});"
+        self.sql("".join(f"CREATE TYPE e{n} AS ENUM ('a'); CREATE DOMAIN d{n} AS e{n};"
+                         f"CREATE TABLE t{n} (id integer PRIMARY KEY, e {kind});"
                          for n, kind in enumerate(("e0", "e1[]", "d2[]"))))
         self.start("public.t.")
         self.stop_after_loads()
