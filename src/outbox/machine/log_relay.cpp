@@ -168,15 +168,10 @@ void LogRelay::put_back(uint64_t seq, Entry& e) {
 }
 
 void LogRelay::fail(uint64_t seq, Entry& e, relay::Settled settled, SteadyTime now) {
+  if (waits_in_place(settled, now)) return put_back(seq, e);
   const RowVerdict verdict = judge(settled, 0, e.row.age, policy_, target_, now);
   if (settled.unreachable()) {
     // The target is unreachable, which is not the row's fault. Keep the row and pause all delivery.
-    put_back(seq, e);
-    return;
-  }
-  // Held rows return key by key, so those of a topic that is still being created would lose their order.
-  if (policy_.in_log_order && settled.kind == ErrorKind::denied && !settled.destination) {
-    target_.pause(verdict.delay, now);
     put_back(seq, e);
     return;
   }

@@ -214,6 +214,7 @@ class LogRelay {
   void arrive(LogRow row, SteadyTime now);
   void settle(relay::Settled settled, SteadyTime now);
   void settle_in_order(relay::Settled settled, SteadyTime now);
+  bool waits_in_place(const relay::Settled& failure, SteadyTime now);
   bool may_start(const Key& key) const {
     return key.out == 0 || (policy_.in_log_order && !key.repeats);
   }
@@ -274,6 +275,10 @@ class LogRelay {
   SteadyTime ask_due_ = SteadyTime::min();
   int database_failures_ = 0;
   SteadyTime database_retry_at_ = SteadyTime::min();
+  struct Denials {
+    SteadyTime first, last;
+  };
+  std::optional<Denials> denials_;
   TargetWatch target_;
   bool stopping_ = false;
   bool released_ = false;

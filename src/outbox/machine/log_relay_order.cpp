@@ -4,6 +4,13 @@
 #include "outbox/machine/log_relay.hpp"
 
 namespace drom {
+namespace {
+
+constexpr milliseconds kDenialPause{1000};
+constexpr milliseconds kDenialWaitMax{20'000};
+constexpr milliseconds kDenialsApart{60'000};  // a later denial begins a new wait
+
+}  // namespace
 
 bool LogRelay::may_hand_out(SteadyTime now) const {
   if (stopping_ || !leads(now) || target_.paused(now)) return false;
@@ -49,6 +56,18 @@ void LogRelay::take(size_t max, SteadyTime now, LogEffects& out) {
 
 void LogRelay::on(logs::Retried row, SteadyTime) {
   if (Entry* const e = entry(row.seq)) e->retried = true;
+}
+
+// Held rows return key by key, so those of a topic that is being created would lose their order.
+// The wait is short, because it slows down all other rows.
+bool LogRelay::waits_in_place(const relay::Settled& failure, SteadyTime now) {
+  if (!policy_.in_log_order || failure.kind != ErrorKind::denied || failure.destination)
+    return false;
+  if (!denials_ || now - denials_->last > kDenialsApart) denials_ = Denials{now, now};
+  denials_->last = now;
+  if (now - denials_->first >= kDenialWaitMax) return false;
+  target_.pause(kDenialPause, now);
+  return true;
 }
 
 // A row is done only when the earlier ones of its key are. The last that the target gets of a key

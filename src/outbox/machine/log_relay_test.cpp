@@ -133,10 +133,7 @@ TEST_F(LogRelayTest, InLogOrderDeniedRowsKeepTheirPlaces) {
   for (const int64_t id : {2, 1, 3}) settle(id, relay::Fate::failed, ErrorKind::denied);
   EXPECT_EQ(take(), Ids());
   now += seconds(2);
-  Ids sent;
-  for (Ids next = take(); !next.empty(); next = take())
-    for (const int64_t id : next) done(sent.emplace_back(id));
-  EXPECT_EQ(sent, (Ids{1, 2, 3, 4}));
+  EXPECT_EQ(take(), (Ids{1, 2, 3, 4}));
 }
 
 TEST_F(LogRelayTest, ACheckpointIsTheContiguousPrefix) {
