@@ -243,6 +243,7 @@ class Messages::Writer {
       columns[kColPayload] = plain_row(after());
     } else {
       columns[kColPayload] = std::move(event->message.body);
+      if (!change_.before.empty()) headers.append(other_key_header('c'), Value());  // comes first
       for (const Headers::Entry& header : event->message.headers)
         if (header.first != "outbox.attempts" && header.first != "outbox.eventId")
           headers.append(header.first, header.second);
@@ -305,8 +306,7 @@ bool Messages::write(RecordPlan& plan, const Content& content, Object& headers, 
   for (auto& [name, form] : plan.headers) {
     std::optional<Value> value = write(form, settings.value, content, headers);
     if (!value) return false;
-    headers.erase(name);  // so that they have the order of the plan
-    headers.append(name, std::move(*value));
+    headers.set(name, std::move(*value));
   }
   std::optional<Value> key = write(plan.key, settings.key, content, headers);
   std::optional<Value> value = key ? write(plan.value, settings.value, content, headers) : key;
