@@ -159,11 +159,7 @@ async<Result<void>> carry_out(sql::Database& database, Log& log, const Options& 
   if (plan.action == Action::wait || plan.action == Action::evict) {
     const int64_t pid = facts.slot->active_pid;
     if (plan.action == Action::evict) done = co_await outbox::end_reader(database, guard, pid);
-    if (!done) co_return done;
-    co_return Error(
-        ErrorKind::transient,
-        "process " + std::to_string(pid) + " of the server reads replication slot " + options.slot,
-        "stop the connector whose slot it is, or choose another slotName");
+    co_return done ? outbox::slot_in_use(options.slot, *facts.slot) : done.error();
   }
   if (plan.forked)
     log.warn(

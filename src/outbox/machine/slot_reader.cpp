@@ -69,7 +69,8 @@ SlotPlan SlotReader::plan(SlotFacts facts) {
   using enum SlotPlan::Action;
   std::optional<SlotState>& slot = facts.slot;
   if (slot && slot->foreign) return {refuse};
-  if (slot && slot->active_pid != 0) return {can_poll() || facts.has_read_slot() ? evict : wait};
+  if (slot && slot->active_pid != 0)
+    return {slot->streamed && (can_poll() || facts.has_read_slot()) ? evict : wait};
   if (slot && slot->confirmed <= term_.given_up_to)
     slot->lost = true;
   else

@@ -6,6 +6,7 @@
 // - A position belongs to one server's history. One of another history is neither resumed from nor
 //   confirmed.
 // - A stream is read only if it continues the checkpoint, or once the gap before it is covered.
+// - Only a stream is ever evicted from a slot. Any other session frees it by itself.
 // - A failure of the stream lasts until a stream gets further than all before it.
 #pragma once
 
@@ -27,7 +28,8 @@ struct SlotState {
   bool lost = false;       // the server has removed log data that the slot needs
   bool foreign = false;    // of another database or plugin
   uint64_t confirmed = 0;  // earlier commits are not streamed
-  int64_t active_pid = 0;  // the server's process that reads it
+  int64_t active_pid = 0;  // the server's process that holds it
+  bool streamed = false;   // by that process, which otherwise makes, moves or inspects the slot
   int64_t lag = 0;         // bytes of write-ahead log that it retains
   int64_t behind = 0;      // those after `confirmed`
 };
@@ -81,7 +83,7 @@ struct SlotPlan {
   enum class Action : uint8_t {
     look_again,  // once polling has begun, because a new slot waits for open transactions
     refuse,      // the slot is of another database or plugin
-    wait,        // for a reader that can be another program
+    wait,        // for a session that can be an operator's or another program's
     evict,       // a reader that has lost the lease
     stop,        // at the gap, until an operator acts
     create,

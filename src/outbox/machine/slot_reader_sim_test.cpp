@@ -28,6 +28,7 @@ enum class Bug : uint8_t {
   publication_trusted,
   late_commits_ignored,
   unstored_confirmed,
+  any_session_evicted,
   end
 };
 
@@ -111,8 +112,10 @@ class World {
       case 2: connected_ = false; return;
       case 3: backup_ = server_; return;
       case 4: return recover(server_, true);
-      case 5:  // the session of a former leader
-        if (!connected_ && server_.slot) server_.slot->active_pid = 7;
+      case 5:  // the session of a former leader, or of an operator
+        if (connected_ || !server_.slot) return;
+        server_.slot->active_pid = 7;
+        server_.slot->streamed = dice_.chance(50);
         return;
       case 6: return recover(dice_.chance(50) ? server_ : backup_, dice_.chance(40));
       case 7:
@@ -217,6 +220,7 @@ class World {
       if (out.checkpoint) out.checkpoint = SlotFacts::Checkpoint{out.checkpoint->lsn};
     }
     if (bug_ == Bug::any_history_trusted) out.log_end = UINT64_MAX;
+    if (bug_ == Bug::any_session_evicted && out.slot) out.slot->streamed = true;
     return out;
   }
 
@@ -224,6 +228,8 @@ class World {
     if (now_ < reader_.look_at()) return;
     const SlotPlan plan = reader_.plan(facts());
     check(!harmless_ || plan.gap == SlotGap::none, "a gap is reported where there is none");
+    check(plan.action != Action::evict || (server_.slot && server_.slot->streamed),
+          "an operator's session is ended");
     if (plan.action == Action::evict || plan.action == Action::wait) {
       if (server_.slot && (plan.action == Action::evict || sometimes(50)))
         server_.slot->active_pid = 0;

@@ -205,11 +205,10 @@ class CdcSource final : public LogSource {
     if (plan.action == Action::refuse)
       co_return Error(ErrorKind::config, slot_name() + " is of another database or plugin",
                       "choose another name with `slot`");
-    if (plan.action == Action::evict) {
+    if (plan.action == Action::evict)
       done = co_await end_reader(database_, tables_.guard(), slot.active_pid);
-      co_return done ? Error(ErrorKind::transient, "another session still reads the slot")
-                     : done.error();
-    }
+    if (plan.action == Action::evict || plan.action == Action::wait)
+      co_return done ? slot_in_use(cdc_.slot, slot) : done.error();
     log_plan(plan, slot);
     if (plan.action == Action::look_again) co_return done;
     if (plan.action == Action::replace)

@@ -175,6 +175,28 @@ TEST_P(CdcTakeover, ACommitThatIsNotVisibleWhenTheSlotIsMadeIsNotLost) {
   EXPECT_EQ(bodies("k"), (std::vector<std::string>{"1", "3"}));
 }
 
+TEST_P(CdcTakeover, ASlotThatAnotherSessionIsMakingIsNeitherTakenFromItNorReliedOn) {
+  create_publication();
+  OpenTransaction open(*this);
+  const auto creator = connect();
+  bool made = false;
+  harness.spawn(make_slot(*creator, options.cdc.slot, made));
+  ASSERT_TRUE(open.waited_for());
+  start();
+  const Result<void> early = harness.run(require_slot(*database, options.cdc.slot));
+  ASSERT_FALSE(early.ok());
+  EXPECT_NE(early.error().what.find("is creating replication slot"), std::string::npos);
+  send("1", "k");
+  ASSERT_TRUE(wait_for(1));
+  EXPECT_FALSE(made);
+  open.end();
+  ASSERT_TRUE(until([&] { return made; }));
+  EXPECT_TRUE(harness.run(require_slot(*database, options.cdc.slot)).ok());
+  emit(R"({"key": "k", "payload": 2})");
+  ASSERT_TRUE(wait_for(2));
+  EXPECT_EQ(bodies("k"), (std::vector<std::string>{"1", "2"}));
+}
+
 // As after a restore into a clone, which has the server's identifier and a shorter log.
 TEST_P(CdcTakeover, APositionBeyondTheEndOfTheLogIsNeitherResumedNorConfirmed) {
   create_publication();

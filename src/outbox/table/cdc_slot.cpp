@@ -8,8 +8,14 @@ namespace drom::outbox {
 namespace {
 
 constexpr size_t kSlotNameMax = 63;
+constexpr int kCreationLooksMax = 30;
 
 bool is_set(const Value& value) { return value.to_bool().value_or(false); }
+
+// The server lists such a slot already, but it will not stream what commits before its completion.
+bool is_being_created(const SlotState& slot) {
+  return slot.active_pid != 0 && slot.confirmed == 0 && !slot.foreign;
+}
 
 constexpr const char* kServer =
     "SELECT current_setting('wal_level'), current_database(), pg_is_in_recovery(), "
@@ -162,8 +168,8 @@ async<Result<std::optional<SlotState>>> slot_state(sql::Database& database, std:
       "SELECT wal_status IS NOT DISTINCT FROM 'lost' OR restart_lsn IS NULL, plugin IS DISTINCT FROM 'pgoutput' "
       "OR database <> current_database(), confirmed_flush_lsn::text, active_pid, "
       "pg_wal_lsn_diff(pg_current_wal_insert_lsn(), restart_lsn)::bigint, pg_wal_lsn_diff(pg_current_wal_insert_lsn(), "
-      "confirmed_flush_lsn)::bigint FROM pg_replication_slots "
-      "WHERE slot_name = $1::text",
+      "confirmed_flush_lsn)::bigint, confirmed_flush_lsn IS NOT NULL AND active_pid IN (SELECT pid FROM pg_stat_replication) "
+      "FROM pg_replication_slots WHERE slot_name = $1::text",
       std::move(params));
   if (!rows) co_return std::move(rows.error());
   if (rows->rows.empty()) co_return Out(std::nullopt);
@@ -175,7 +181,20 @@ async<Result<std::optional<SlotState>>> slot_state(sql::Database& database, std:
   out.active_pid = row[3].to_int().value_or(0);
   out.lag = row[4].to_int().value_or(0);
   out.behind = row[5].to_int().value_or(0);
+  out.streamed = is_set(row[6]);
   co_return Out(out);
+}
+
+Error slot_in_use(const std::string& name, const SlotState& slot) {
+  const std::string process = "process " + std::to_string(slot.active_pid) + " of the server ";
+  if (slot.streamed)
+    return Error(ErrorKind::transient, process + "reads replication slot " + name,
+                 "stop the program whose slot it is, or give this route a slot of its own");
+  if (is_being_created(slot))
+    return Error(ErrorKind::transient, process + "is creating replication slot " + name,
+                 "it waits for the open transactions, which pg_stat_activity lists");
+  return Error(ErrorKind::transient, process + "runs a statement on replication slot " + name,
+               "the route goes on after that statement, which pg_stat_activity shows");
 }
 
 async<Result<void>> create_slot(sql::Database& database, std::string slot, bool fails_over) {
@@ -189,13 +208,21 @@ async<Result<void>> create_slot(sql::Database& database, std::string slot, bool 
 }
 
 async<Result<void>> require_slot(sql::Database& database, std::string slot) {
-  Result<std::optional<SlotState>> found = co_await slot_state(database, slot);
-  if (!found) co_return std::move(found.error());
-  if (*found) co_return Result<void>();
-  Result<void> made = co_await create_slot(database, std::move(slot));
-  // Another process may have been faster (duplicate_object).
-  if (!made && made.error().type == "42710") co_return Result<void>();
-  co_return made;
+  for (int looks = 0;; ++looks) {
+    const Result<std::optional<SlotState>> found = co_await slot_state(database, slot);
+    if (!found) co_return found.error();
+    const std::optional<SlotState>& state = *found;
+    if (!state) {
+      const Result<void> made = co_await create_slot(database, slot);
+      // Another process may have been faster (duplicate_object).
+      if (made || made.error().type != "42710") co_return made;
+      continue;
+    }
+    if (!is_being_created(*state)) co_return Result<void>();
+    if (looks >= kCreationLooksMax) co_return slot_in_use(slot, *state);
+    const Result<sql::Rows> slept = co_await database.execute("SELECT FROM pg_sleep(0.1)", List());
+    if (!slept) co_return slept.error();
+  }
 }
 
 async<Result<void>> run_guarded(sql::Database& database, sql::Command guard,
@@ -207,8 +234,9 @@ async<Result<void>> run_guarded(sql::Database& database, sql::Command guard,
 }
 
 async<Result<void>> end_reader(sql::Database& database, sql::Command guard, int64_t pid) {
-  return run_guarded(database, std::move(guard),
-                     {sql::Command{"SELECT pg_terminate_backend($1::integer)", {pid}}});
+  const char* const end =
+      "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE active_pid = $1::integer";
+  return run_guarded(database, std::move(guard), {sql::Command{end, {pid}}});
 }
 
 async<Result<void>> drop_slot(sql::Database& database, sql::Command guard, std::string slot) {

@@ -53,9 +53,12 @@ async<Result<void>> prepare_publication(sql::Database& database, std::string tab
 async<Result<sql::Lsn>> read_log_end(sql::Database& database);
 // Nothing when there is no such slot.
 async<Result<std::optional<SlotState>>> slot_state(sql::Database& database, std::string slot);
+// Says what the session that holds the slot does with it.
+Error slot_in_use(const std::string& name, const SlotState& slot);
 // Waits for the transactions that are open now. `fails_over` needs PostgreSQL 17.
 async<Result<void>> create_slot(sql::Database& database, std::string slot, bool fails_over = false);
-// Creates it when it does not exist.
+// Creates it when it does not exist. After a success the slot streams all later commits. If another
+// session is creating it, this waits some seconds, and then fails as transient.
 async<Result<void>> require_slot(sql::Database& database, std::string slot);
 
 // `guard` fails the transaction unless this process has the lease.

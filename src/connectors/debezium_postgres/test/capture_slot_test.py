@@ -3,6 +3,7 @@ import sys
 import unittest
 
 from capture import Capture
+from rig import until
 
 ITEMS = "CREATE TABLE items (id integer PRIMARY KEY); INSERT INTO items VALUES (1)"
 MARKS = "drom_capture_shop_mark"
@@ -39,6 +40,21 @@ class Slot(Capture):
         self.sql("INSERT INTO items VALUES (2)")
         self.sql(self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0])
         self.expect(("c", 2))
+
+    def test_the_operator_who_makes_a_lost_slot_anew_is_waited_for(self):
+        self.load_and_stop()
+        self.drop_slot()
+        cure = self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0]
+        writer = self.session("BEGIN; INSERT INTO items VALUES (2)")  # the new slot waits for it
+        operator = self.session("SELECT 1")
+        print(cure, file=operator.stdin, flush=True)
+        until(lambda: self.sql(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{self.slot}'"), "the cure begins")
+        engine = self.prepare("public.items").start()
+        self.until(lambda: "is creating replication slot" in engine.log() and not engine.ready(), "it says what it waits for")
+        writer.communicate("ROLLBACK;")
+        self.assertIn("connected", operator.communicate("SELECT 'connected';")[0])
+        self.sql("INSERT INTO items VALUES (3)")
+        self.expect(("c", 3))
 
     def test_a_stream_that_fails_at_one_change_is_reported_through_each_reconnect(self):
         self.sql("CREATE PUBLICATION dbz_publication FOR TABLE items WHERE (10 / id > 0)")
