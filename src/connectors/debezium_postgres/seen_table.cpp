@@ -58,10 +58,19 @@ SeenTable SeenTable::next(const Listing& listing, const Listed& table) const {
     Column& column = out.columns[now.name];
     column.listed = now;
     column.gone = false;
-    const Column* const before = id == table.id ? find(now.number) : nullptr;
-    if (!before || before->listed.name == now.name) continue;
-    column.former.insert(before->listed.name);
-    column.former.insert(before->former.begin(), before->former.end());
+    const auto inherit = [&](const Column& before) {
+      column.former.insert(before.listed.name);
+      column.former.insert(before.former.begin(), before.former.end());
+    };
+    if (id == table.id) {
+      const Column* const before = find(now.number);
+      if (before && before->listed.name != now.name) inherit(*before);
+    } else if (const auto known = columns.find(now.name);
+               known == columns.end() || known->second.gone) {
+      // A restored or swapped table has other numbers, so a new name can replace any missing one.
+      for (const auto& [name, before] : columns)
+        if (!before.gone && !table.has_column(name)) inherit(before);
+    }
   }
   for (const Listed* leaf : listing.leaves(table)) out.leaves[leaf->id] = {leaf->name, leaf->file};
   return out;

@@ -194,6 +194,18 @@ class Long(Migrations):
         self.assertEqual(self.bodies(1), [{"id": 3, "v": "b"}])
         self.says("table public.t2_new is left out", "column public.t3_old.pin is left out")
 
+    def test_a_protected_column_stays_hidden_when_its_table_is_made_anew_with_another_name_for_it(self):
+        self.sql("CREATE TABLE items (id integer PRIMARY KEY, v text, pin text); INSERT INTO items VALUES (1, 'a', 'secret')")
+        self.start("public.items", columnExcludeList="public.items.pin")
+        self.got(1)
+        for columns, wanted in ("pin, 2 AS n", {"n": 2}), ("pin AS code", {}):
+            self.stop_after_loads()
+            self.sql(f"CREATE TABLE new AS SELECT id, v, {columns} FROM items; DROP TABLE items; "
+                     "ALTER TABLE new RENAME TO items; ALTER TABLE items ADD PRIMARY KEY (id)")
+            self.start("public.items", columnExcludeList="public.items.pin")
+            self.assertEqual(self.bodies(1), [{"id": 1, "v": "a", **wanted}])
+        self.says("column public.items.code is left out")
+
     def test_a_load_begins_anew_when_its_key_sorts_otherwise(self):
         self.sql("CREATE EXTENSION citext; CREATE TABLE items (id text COLLATE \"C\" PRIMARY KEY); INSERT INTO items VALUES ('a'), ('B')")
         self.start("public.items", snapshotMode="no_data")
