@@ -158,7 +158,8 @@ async<Result<void>> carry_out(sql::Database& database, Log& log, const Options& 
   Result<void> done;
   if (plan.action == Action::wait || plan.action == Action::evict) {
     const int64_t pid = facts.slot->active_pid;
-    if (plan.action == Action::evict) done = co_await outbox::end_reader(database, guard, pid);
+    if (plan.action == Action::evict)
+      done = co_await outbox::end_reader(database, log, options.uri, guard, pid);
     co_return done ? outbox::slot_in_use(options.slot, *facts.slot) : done.error();
   }
   if (plan.forked)

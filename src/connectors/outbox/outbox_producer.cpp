@@ -73,10 +73,10 @@ class OutboxProducer final : public Producer {
  private:
   // Events written before the slot exists are never streamed.
   async<Result<void>> prepare_slot() {
-    std::string slot = options_.cdc.slot;
+    std::string& slot = options_.cdc.slot;
     Result<void> ready = co_await prepare_cdc(database_, options_.table, options_.cdc.publication,
                                               &slot, options_.create_table);
-    if (ready) ready = co_await require_slot(database_, std::move(slot));
+    if (ready) ready = co_await require_slot(database_, slot);
     co_return ready;
   }
   // Called after all routes are built.
@@ -101,7 +101,7 @@ class OutboxProducer final : public Producer {
       members.push_back(&batch[i]);
     }
     if (members.empty()) co_return;
-    if (members.size() == 1 &&
+    if (members.size() == 1 && !options_.tableless &&
         sql::run_with_commit(*members.front(), database_, scope, commands.front()))
       co_return announce(*members.front());
     std::vector<sql::Command> again;
@@ -110,6 +110,7 @@ class OutboxProducer final : public Producer {
         co_await sql::execute_all(*members.front(), database_, std::move(commands));
     if (inserted) {
       announce(*members.front());
+      for (size_t i = 0; i < members.size(); ++i) check_written(*members[i], *inserted, i);
       co_return;
     }
     if (again.empty()) {
@@ -122,11 +123,21 @@ class OutboxProducer final : public Producer {
       one.push_back(std::move(again[i]));
       Result<std::vector<sql::Rows>> single =
           co_await sql::execute_all(*members[i], database_, std::move(one));
-      if (!single)
+      if (!single) {
         members[i]->fail(std::move(single.error()));
-      else
-        announce(*members[i]);
+        continue;
+      }
+      announce(*members[i]);
+      check_written(*members[i], *single, 0);
     }
+  }
+
+  void check_written(Exchange& exchange, const std::vector<sql::Rows>& results, size_t i) const {
+    if (!options_.tableless || !results.at(i).rows.empty()) return;
+    exchange.fail(Error(ErrorKind::not_connected,
+                        "a tableless event would be lost, because replication slot " +
+                            options_.cdc.slot + " is missing, invalid or still being created",
+                        "the relay makes the slot anew, which waits for the open transactions"));
   }
 
   // Wakes the relays of this process once the row is committed.
@@ -163,6 +174,7 @@ class OutboxProducer final : public Producer {
     out.params = {text_or_null(event_id), store_key(key),        text_or_null(type),
                   std::move(body.text),   std::move(body.bytes), std::move(headers),
                   std::move(*ms),         std::move(*live)};
+    if (options_.tableless) out.params.emplace_back(options_.cdc.slot);
     return out;
   }
 

@@ -54,6 +54,36 @@ TEST_P(CdcModeDb, AnEventWithoutARowExistsExactlyWhenItsTransactionCommits) {
   EXPECT_TRUE(until([&] { return logged("left out") == 1; }));
 }
 
+TEST_P(CdcModeDb, AnEventWithoutARowIsRefusedWhileNoSlotWouldStreamIt) {
+  options.tableless = true;
+  producer = make_producer(services(*database), options);
+  ASSERT_TRUE(harness.run(producer->open()).ok());
+  const auto expect_refusals = [&] {
+    Batch batch;
+    for (int i = 0; i < 3; ++i) batch.push_back(Exchange());
+    UnitOfWork unit;
+    batch[2].unit = &unit;
+    Scope scope = harness.scope();
+    harness.run(producer->run(batch, scope));
+    harness.run(unit.rollback());
+    for (const Exchange& one : batch)
+      EXPECT_TRUE(one.failed() && one.error->kind == ErrorKind::not_connected);
+  };
+  drop_slot();
+  expect_refusals();
+  const auto other = connect();
+  const auto held = harness.run(other->begin()).value();
+  ASSERT_TRUE(harness.run(held->execute("SELECT pg_current_xact_id()", List())).ok());
+  start();
+  ASSERT_TRUE(until([&] { return slot_exists(); }));
+  expect_refusals();
+  harness.run(held->rollback());
+  ASSERT_TRUE(streams());
+  send("1", "k");
+  ASSERT_TRUE(wait_for(1));
+  EXPECT_EQ(bodies("k"), std::vector<std::string>{"1"});
+}
+
 TEST_P(CdcModeDb, AnEventWithoutARowThatFailsGetsOne) {
   options.policy.attempts_max = 3;
   start([&](const Exchange& exchange) -> std::optional<Error> {

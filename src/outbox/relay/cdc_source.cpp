@@ -206,7 +206,7 @@ class CdcSource final : public LogSource {
       co_return Error(ErrorKind::config, slot_name() + " is of another database or plugin",
                       "choose another name with `slot`");
     if (plan.action == Action::evict)
-      done = co_await end_reader(database_, tables_.guard(), slot.active_pid);
+      done = co_await end_reader(database_, log_, options_.uri, tables_.guard(), slot.active_pid);
     if (plan.action == Action::evict || plan.action == Action::wait)
       co_return done ? slot_in_use(cdc_.slot, slot) : done.error();
     log_plan(plan, slot);

@@ -233,10 +233,21 @@ async<Result<void>> run_guarded(sql::Database& database, sql::Command guard,
   co_return Result<void>();
 }
 
-async<Result<void>> end_reader(sql::Database& database, sql::Command guard, int64_t pid) {
-  const char* const end =
-      "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE active_pid = $1::integer";
-  return run_guarded(database, std::move(guard), {sql::Command{end, {pid}}});
+async<Result<void>> end_reader(sql::Database& database, Log& log, std::string uri,
+                               sql::Command guard, int64_t pid) {
+  const std::string process = "process " + std::to_string(pid) + " of the server";
+  std::vector<sql::Command> commands;
+  commands.push_back(
+      {"SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE active_pid = $1::integer",
+       {pid}});
+  Result<void> done = co_await run_guarded(database, std::move(guard), std::move(commands));
+  if (done) log.info(uri, "has ended " + process + ", which streamed this route's slot");
+  if (!done && done.error().type == "42501") {
+    done.error().what.insert(0, process + " streams this route's slot, and cannot be ended: ");
+    done.error().hint = "let a superuser run SELECT pg_terminate_backend(" + std::to_string(pid) +
+                        "); and give all processes of the route one role";
+  }
+  co_return done;
 }
 
 async<Result<void>> drop_slot(sql::Database& database, sql::Command guard, std::string slot) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "drom/rt/log.hpp"
 #include "drom/sql/database.hpp"
 #include "outbox/machine/slot_reader.hpp"
 #include "sql/replication.hpp"
@@ -64,7 +65,8 @@ async<Result<void>> require_slot(sql::Database& database, std::string slot);
 // `guard` fails the transaction unless this process has the lease.
 async<Result<void>> run_guarded(sql::Database& database, sql::Command guard,
                                 std::vector<sql::Command> commands);
-async<Result<void>> end_reader(sql::Database& database, sql::Command guard, int64_t pid);
+async<Result<void>> end_reader(sql::Database& database, Log& log, std::string uri,
+                               sql::Command guard, int64_t pid);
 async<Result<void>> drop_slot(sql::Database& database, sql::Command guard, std::string slot);
 
 // Starts the stream that `reader` has planned, sets `out`, and tells `reader`.

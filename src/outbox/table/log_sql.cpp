@@ -336,7 +336,9 @@ std::string message_statement(std::string_view table) {
       R"(SELECT pg_logical_emit_message(true, '{prefix}', jsonb_strip_nulls(jsonb_build_object(
   'event_id', coalesce($1::text, gen_random_uuid()::text), 'key', $2::text, 'type', $3::text,
   'payload', $4::text, 'payload_bytes', encode($5::bytea, 'hex'), 'headers', $6::text,
-  'created_at', now(), 'available_at', {available}, 'expires_at', {expires}))::text))",
+  'created_at', now(), 'available_at', {available}, 'expires_at', {expires}))::text)
+FROM pg_replication_slots WHERE slot_name = $9::text AND confirmed_flush_lsn IS NOT NULL
+  AND restart_lsn IS NOT NULL AND wal_status <> 'lost')",
       {{"prefix", message_prefix(table)},
        {"available", sql::kPostgres.after_ms("$7")},
        {"expires", sql::kPostgres.after_ms("$8")}});
