@@ -17,6 +17,11 @@ bool changes_key(const Shape& shape, const sql::WalEvent& update) {
   });
 }
 
+bool lacks_old_key(const Shape& shape, const sql::WalEvent& event) {
+  return std::ranges::any_of(
+      shape.key, [&](size_t i) { return i >= event.old.size() || event.old[i].is_null(); });
+}
+
 }  // namespace
 
 void Changes::restart() {
@@ -82,9 +87,13 @@ async<Result<void>> Changes::learn(std::shared_ptr<const sql::WalRelation> relat
   const bool withheld = loader_.known().withholds(*relation);
   Result<ShapePtr> shape = ShapePtr();
   if (!withheld && options_.captures(named.schema, named.name)) {
-    const Result<Definition> now = co_await read_definition(database_, options_, named.id);
+    Result<Definition> now = co_await read_definition(database_, options_, named.id);
+    // With REPLICA IDENTITY FULL the stream names no key, so a dropped table gets its successor's.
+    const Listed* const successor = loader_.known().find(named.schema + "." + named.name);
+    const bool inherits = now && !now->exists() && successor && named.identity_is_full;
+    if (inherits) now = co_await read_definition(database_, options_, successor->id);
     if (!now) co_return now.error();
-    shape = co_await describe_with_key(database_, options_, named, *now, xid_,
+    shape = co_await describe_with_key(database_, options_, named, *now, inherits ? 0 : xid_,
                                        loader_.known().withheld_columns(named));
   }
   if (!shape) co_return shape.error();
@@ -147,6 +156,8 @@ void Changes::add_change(char operation, const sql::WalRelation& relation, sql::
       changes_key(*shape, event))
     operation = 'c';
   if (options_.skips(operation)) return;
+  if (operation == 'd' && lacks_old_key(*shape, event))
+    loader_.known().doubt(shape->name, "a delete had no key, because of another replica identity");
   Change change{shape, operation, std::move(event.old), std::move(event.values)};
   for (const size_t i : event.unchanged) {
     if (!change.before.empty()) change.after[i] = change.before[i];

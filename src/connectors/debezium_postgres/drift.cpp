@@ -113,6 +113,17 @@ uint32_t detached_by(const Listed& table, const Listed& root) {
   return table.columns.front().altered_by;
 }
 
+bool has_retyped_key(const SeenTable& before, const Listed& table) {
+  const auto type = [](std::string_view form) { return take_field(form, ' '); };
+  const std::vector<std::string> key = table.key_names();
+  return before.id == table.id &&
+         std::ranges::any_of(table.columns, [&](const Listed::Column& now) {
+           const SeenTable::Column* const seen =
+               std::ranges::count(key, now.name) > 0 ? before.find(now.number) : nullptr;
+           return seen && type(seen->listed.form) != type(now.form);
+         });
+}
+
 std::vector<std::string> find_drift(const Options& options, const SeenTable& before,
                                     const Listing& now, const Listed& table, XidRange recent) {
   std::vector<std::string> out;

@@ -36,6 +36,9 @@ bool resembles(const Listed& table, const Listed& other);
 // The transaction that seems to have detached `table` from `root`; 0: none.
 uint32_t detached_by(const Listed& table, const Listed& root);
 
+// Whether a column of its key has another type, which can sort the rows otherwise.
+bool has_retyped_key(const SeenTable& before, const Listed& table);
+
 // Why a copy of `table` can differ from it.
 std::vector<std::string> find_drift(const Options& options, const SeenTable& before,
                                     const Listing& now, const Listed& table, XidRange recent);

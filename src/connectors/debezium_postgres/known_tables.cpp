@@ -157,6 +157,7 @@ async<Result<void>> KnownTables::enter(const Survey& survey, sql::Command guard,
     if (before.stamp == entry.stamp)
       entry =
           entries_.contains(name) && entries_[name].stamp == entry.stamp ? entries_[name] : before;
+    if (table && has_retyped_key(before.seen, *table)) retyped_keys_.insert(name);
     entry.seen = table ? before.seen.next(listing, *table) : before.seen;
     if (before.stamp != entry.stamp)
       added.emplace_back(List{name, entry.stamp, table && !inherited && needs_load(*table),
@@ -280,8 +281,10 @@ std::set<std::string> KnownTables::withheld_columns(const sql::WalRelation& rela
     else if (withheld_columns_.insert(name).second)
       log_.warn(
           options_.uri,
-          Error(ErrorKind::config, what,
-                "exclude or mask the new name too; to send it, remove the setting for the old one")
+          Error(
+              ErrorKind::config, what,
+              "exclude or mask the new name too; to send it, remove the setting for the old one, or stop the route and delete the table's row in " +
+                  loads_name_)
               .message());
   }
   return out;

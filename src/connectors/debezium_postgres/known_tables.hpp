@@ -28,6 +28,11 @@ class KnownTables {
   // `guard` fences the writes. `inherited`: another reader has loaded the new tables.
   async<Result<void>> review(const Survey& survey, sql::Command guard, bool inherited);
 
+  // A captured table as of the last review; null if there is none.
+  const Listed* find(const std::string& name) const { return survey_.find(name); }
+  // Whether a key column of the table has got another type since the last call.
+  bool take_retyped_key(const std::string& table) { return retyped_keys_.erase(table) > 0; }
+
   // Whether table_of() needs a later review for this change.
   bool is_behind(const sql::WalRelation& relation, uint32_t xid) const;
   // The table that a change in `xid` belongs to, if it had another name only for a while.
@@ -72,6 +77,7 @@ class KnownTables {
   std::set<uint32_t> created_;  // while the route existed, and not entered yet
   std::set<std::string> left_;  // names that the route has had, and has no more
   std::set<std::string> due_;   // their loads have not begun
+  std::set<std::string> retyped_keys_;
   std::map<std::string, std::set<std::string>> doubts_;
   std::map<std::string, uint64_t> unstored_;  // by table: serial_ of its last change
   uint64_t serial_ = 0;

@@ -147,7 +147,7 @@ async<Result<void>> Loader::review(const Survey& survey, sql::Command guard, boo
     load.request = request;
     const Result<Value> stored = parse_json(row[2].raw());
     load.begun = stored && stored->is_list();
-    if (load.begun) load.position = *stored->as_list();
+    if (!known_.take_retyped_key(name) && load.begun) load.position = *stored->as_list();
     shard_.log.info(options_.uri, (load.begun ? "goes on loading " : "loads ") + name);
   }
   loads_ = std::move(loads_now);

@@ -67,9 +67,15 @@ SeenTable SeenTable::next(const Listing& listing, const Listed& table) const {
       if (before && before->listed.name != now.name) inherit(*before);
     } else if (const auto known = columns.find(now.name);
                known == columns.end() || known->second.gone) {
-      // A restored or swapped table has other numbers, so a new name can replace any missing one.
+      // A restored or swapped table has other numbers, so a new name can replace any missing one, or
+      // the one whose place it has.
+      std::map<uint32_t, const Column*> in_order;
       for (const auto& [name, before] : columns)
-        if (!before.gone && !table.has_column(name)) inherit(before);
+        if (!before.gone) in_order[before.listed.number] = &before;
+      auto ahead = std::ranges::count_if(
+          table.columns, [&](const Listed::Column& one) { return one.number < now.number; });
+      for (const auto& [number, before] : in_order)
+        if (ahead-- == 0 || !table.has_column(before->listed.name)) inherit(*before);
     }
   }
   for (const Listed* leaf : listing.leaves(table)) out.leaves[leaf->id] = {leaf->name, leaf->file};

@@ -198,13 +198,38 @@ class Long(Migrations):
         self.sql("CREATE TABLE items (id integer PRIMARY KEY, v text, pin text); INSERT INTO items VALUES (1, 'a', 'secret')")
         self.start("public.items", columnExcludeList="public.items.pin")
         self.got(1)
-        for columns, wanted in ("pin, 2 AS n", {"n": 2}), ("pin AS code", {}):
+        for columns, wanted in ("pin, 2 AS n", {"n": 2}), ("pin AS old, n, '' AS pin", {"n": 2}), ("n, pin AS code", {"n": 2}):
             self.stop_after_loads()
             self.sql(f"CREATE TABLE new AS SELECT id, v, {columns} FROM items; DROP TABLE items; "
                      "ALTER TABLE new RENAME TO items; ALTER TABLE items ADD PRIMARY KEY (id)")
             self.start("public.items", columnExcludeList="public.items.pin")
             self.assertEqual(self.bodies(1), [{"id": 1, "v": "a", **wanted}])
         self.says("column public.items.code is left out")
+        self.stop_after_loads()
+        self.sql("DELETE FROM drom_capture_shop_tables")
+        self.start("public.items", columnExcludeList="public.items.pin")
+        self.assertEqual(self.bodies(1), [{"id": 1, "v": "a", "n": 2, "code": ""}])
+
+    def test_a_change_of_a_replaced_table_has_its_key_and_a_delete_without_one_is_reported(self):
+        self.sql(f"{ITEMS}; ALTER TABLE items REPLICA IDENTITY FULL; {PARTS}; INSERT INTO parts VALUES (1, 0); "
+                 "ALTER TABLE first ALTER n SET NOT NULL; CREATE UNIQUE INDEX other ON first (n)")
+        self.start("public.items,public.parts", snapshotMode="no_data")
+        self.stop_after_loads()
+        self.sql("INSERT INTO items VALUES (2, 0)")
+        self.sql(f"DROP TABLE items; {ITEMS}")
+        self.sql("ALTER TABLE first REPLICA IDENTITY USING INDEX other; DELETE FROM parts; ALTER TABLE first REPLICA IDENTITY DEFAULT")
+        self.start("public.items,public.parts", snapshotMode="no_data")
+        self.assertIn(("c", {"id": 2}, {"id": 2, "n": 0}), self.got(2))
+        self.says("public.parts can differ from it: a delete had no key")
+
+    def test_a_load_begins_anew_when_its_key_has_become_a_text(self):
+        self.sql(f"{ITEMS}; INSERT INTO items VALUES (5), (10)")
+        self.start("public.items", snapshotMode="no_data")
+        self.stop_after_loads()
+        self.sql("""ALTER TABLE items ALTER id TYPE text;
+            UPDATE drom_capture_shop_tables SET requested = now(), begun = now(), position = '["id", "5"]'""")
+        self.start("public.items", snapshotMode="no_data")
+        self.assertEqual([body["id"] for body in self.bodies(2)], ["10", "5"])
 
     def test_a_load_begins_anew_when_its_key_sorts_otherwise(self):
         self.sql("CREATE EXTENSION citext; CREATE TABLE items (id text COLLATE \"C\" PRIMARY KEY); INSERT INTO items VALUES ('a'), ('B')")
