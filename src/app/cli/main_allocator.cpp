@@ -21,6 +21,8 @@ constexpr size_t kSizeMax = size_on(kShelves - 1);
 constexpr size_t kSmallShelves = 64;
 constexpr size_t kSmallShelfBytes = size_t{256} << 10;
 constexpr size_t kLargeShelfBlocks = 8;
+// Shared by the shelves. A relay's window has thousands of blocks of a few sizes.
+constexpr size_t kReserveBytes = size_t{12} << 20;
 
 struct Block {
   Block* next;
@@ -28,20 +30,25 @@ struct Block {
 
 struct Shelf {
   Block* first;
-  size_t room;  // in blocks; 0 also before the thread's first free and after its end
+  uint32_t room;     // in blocks; 0 also before the thread's first free and after its end
+  uint32_t refused;  // blocks that went back to malloc for lack of room
 };
 
 constinit thread_local Shelf shelves[kShelves]{};
 constinit thread_local bool opened = false;
+constinit thread_local size_t reserve_bytes = 0;
 
 struct Keeper {
   Keeper() {
     for (size_t i = 1; i < kShelves; ++i)
-      shelves[i].room = i < kSmallShelves ? kSmallShelfBytes / size_on(i) : kLargeShelfBlocks;
+      shelves[i].room = static_cast<uint32_t>(i < kSmallShelves ? kSmallShelfBytes / size_on(i)
+                                                                : kLargeShelfBlocks);
+    reserve_bytes = kReserveBytes;
   }
   Keeper(const Keeper&) = delete;
   Keeper& operator=(const Keeper&) = delete;
   ~Keeper() {
+    reserve_bytes = 0;
     for (Shelf& shelf : shelves) {
       while (shelf.first) std::free(std::exchange(shelf.first, shelf.first->next));
       shelf.room = 0;
@@ -58,7 +65,19 @@ struct Keeper {
   }
 }
 
-[[gnu::noinline]] void to_malloc(void* memory) {
+// A shelf grows only if it lacks a block that it has refused, so one large document reserves nothing.
+[[gnu::noinline]] void* for_empty_shelf(size_t index) {
+  Shelf& shelf = shelves[index];
+  if (shelf.refused > 0 && reserve_bytes >= size_on(index)) {
+    reserve_bytes -= size_on(index);
+    --shelf.refused;
+    ++shelf.room;
+  }
+  return from_malloc(size_on(index));
+}
+
+[[gnu::noinline]] void to_malloc(void* memory, Shelf& full) {
+  ++full.refused;
   std::free(memory);
   if (std::exchange(opened, true)) return;
   thread_local const Keeper keeper;
@@ -69,7 +88,7 @@ size_t used_shelf_for(size_t size) { return size <= size_on(1) ? 1 : shelf_for(s
 
 void keep(void* memory, size_t index) {
   Shelf& shelf = shelves[index];
-  if (shelf.room == 0) return to_malloc(memory);
+  if (shelf.room == 0) return to_malloc(memory, shelf);
   --shelf.room;
   shelf.first = new (memory) Block{shelf.first};
 }
@@ -81,8 +100,9 @@ void* operator new(size_t size) {
   if (size > kSizeMax) return from_malloc(size);
   const size_t index = used_shelf_for(size);
   Shelf& shelf = shelves[index];
-  if (!shelf.first) return from_malloc(size_on(index));
+  if (!shelf.first) return for_empty_shelf(index);
   ++shelf.room;
+  __builtin_prefetch(shelf.first->next);  // the blocks of a large batch have left the cache
   return std::exchange(shelf.first, shelf.first->next);
 }
 
