@@ -134,10 +134,11 @@ class OutboxProducer final : public Producer {
 
   void check_written(Exchange& exchange, const std::vector<sql::Rows>& results, size_t i) const {
     if (!options_.tableless || !results.at(i).rows.empty()) return;
-    exchange.fail(Error(ErrorKind::not_connected,
-                        "a tableless event would be lost, because replication slot " +
-                            options_.cdc.slot + " is missing, invalid or still being created",
-                        "the relay makes the slot anew, which waits for the open transactions"));
+    exchange.fail(Error(
+        ErrorKind::not_connected,
+        "a tableless event would be lost, because replication slot " + options_.cdc.slot +
+            " is missing, invalid, still being created, or of another database or plugin",
+        "`drom doctor` examines it; the relay makes a lost slot anew, which waits for the open transactions"));
   }
 
   // Wakes the relays of this process once the row is committed.

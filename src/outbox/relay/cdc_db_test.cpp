@@ -71,6 +71,10 @@ TEST_P(CdcModeDb, AnEventWithoutARowIsRefusedWhileNoSlotWouldStreamIt) {
   };
   drop_slot();
   expect_refusals();
+  run("SELECT pg_create_logical_replication_slot('" + options.cdc.slot +
+      "', 'test_decoding')::text");
+  expect_refusals();
+  drop_slot();
   const auto other = connect();
   const auto held = harness.run(other->begin()).value();
   ASSERT_TRUE(harness.run(held->execute("SELECT pg_current_xact_id()", List())).ok());

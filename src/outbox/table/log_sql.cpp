@@ -338,7 +338,8 @@ std::string message_statement(std::string_view table) {
   'payload', $4::text, 'payload_bytes', encode($5::bytea, 'hex'), 'headers', $6::text,
   'created_at', now(), 'available_at', {available}, 'expires_at', {expires}))::text)
 FROM pg_replication_slots WHERE slot_name = $9::text AND confirmed_flush_lsn IS NOT NULL
-  AND restart_lsn IS NOT NULL AND wal_status <> 'lost')",
+  AND restart_lsn IS NOT NULL AND wal_status <> 'lost'
+  AND plugin = 'pgoutput' AND database = current_database())",
       {{"prefix", message_prefix(table)},
        {"available", sql::kPostgres.after_ms("$7")},
        {"expires", sql::kPostgres.after_ms("$8")}});
