@@ -54,6 +54,9 @@ SeenTable SeenTable::parse(std::string_view text) {
 SeenTable SeenTable::next(const Listing& listing, const Listed& table) const {
   SeenTable out{table.id, listing.altered_by, table.key, table.cover, columns, {}, table.labels};
   for (auto& [name, column] : out.columns) column.gone = true;
+  std::map<uint32_t, const Column*> in_order;
+  for (const auto& [name, before] : columns)
+    if (id != table.id && !before.gone) in_order[before.listed.number] = &before;
   for (const Listed::Column& now : table.columns) {
     Column& column = out.columns[now.name];
     column.listed = now;
@@ -66,12 +69,9 @@ SeenTable SeenTable::next(const Listing& listing, const Listed& table) const {
       const Column* const before = find(now.number);
       if (before && before->listed.name != now.name) inherit(*before);
     } else if (const auto known = columns.find(now.name);
-               known == columns.end() || known->second.gone) {
+               !in_order.empty() && (known == columns.end() || known->second.gone)) {
       // A restored or swapped table has other numbers, so a new name can replace any missing one, or
       // the one whose place it has.
-      std::map<uint32_t, const Column*> in_order;
-      for (const auto& [name, before] : columns)
-        if (!before.gone) in_order[before.listed.number] = &before;
       auto ahead = std::ranges::count_if(
           table.columns, [&](const Listed::Column& one) { return one.number < now.number; });
       for (const auto& [number, before] : in_order)
