@@ -5,6 +5,7 @@
 
 #include "admin/work_pages.hpp"
 #include "app/cli/database_session.hpp"
+#include "connectors/debezium_postgres/stores.hpp"
 #include "connectors/webhook/customers/stores.hpp"
 #include "durable/stores.hpp"
 #include "observe/spd_log.hpp"
@@ -71,12 +72,14 @@ async<> add_schemas(Engine& engine, Result<void>& out) {
                                .shared<Views>([] { return std::make_shared<Views>(); })
                                .emplace_back(sql::in_schema(database, schema));
     outbox::add_stores_among(engine.context(), view, engine.clock(), std::move(theirs));
+    capture::add_stores_among(engine.context(), view, engine.clock(), tables);
     if (tables.contains("drom_saga")) saga::add_stores_of(engine.context(), view, engine.clock());
     if (!tables.contains("drom_timer")) continue;
     durable::add_stores_of(engine.context(), view, engine.clock());
     webhooks::add_stores_of(engine.context(), view, engine.clock());
   }
   outbox::add_stores_among(engine.context(), database, engine.clock(), std::move(ours));
+  capture::add_stores_among(engine.context(), database, engine.clock(), (*schemas)[""]);
   sql::watch_policies(engine.context(), database, read);
 }
 

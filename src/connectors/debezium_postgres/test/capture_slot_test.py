@@ -1,8 +1,9 @@
 """When `debezium-postgres:` trusts its slot, and its snapshot modes. Arguments: the program `drom`, and tests."""
+import subprocess
 import sys
 import unittest
 
-from capture import Capture
+from capture import PROGRAM, Capture
 from rig import until
 
 ITEMS = "CREATE TABLE items (id integer PRIMARY KEY); INSERT INTO items VALUES (1)"
@@ -14,6 +15,9 @@ class Slot(Capture):
     def setUp(self):
         super().setUp()
         self.sql(ITEMS)
+
+    def status_of_database(self):
+        return subprocess.run([PROGRAM, "status", "--url", self.cluster.url], capture_output=True, text=True, check=False).stdout
 
     def expect(self, *messages):
         self.assertCountEqual([(operation, key["id"]) for operation, key, _ in self.got(len(messages))], messages)
@@ -40,6 +44,21 @@ class Slot(Capture):
         self.sql("INSERT INTO items VALUES (2)")
         self.sql(self.drom("doctor").partition("without those changes: ")[2].partition("\n")[0])
         self.expect(("c", 2))
+
+    def test_the_status_of_the_database_names_an_inexact_copy_and_a_lost_slot(self):
+        self.load_and_stop()
+        self.sql("ALTER TABLE items ADD n integer DEFAULT 1")
+        self.start("public.items")
+        self.until(lambda: "a copy of public.items can differ" in self.status_of_database(), "it names the table")
+        self.engine.stop()
+        self.drop_slot()
+        self.assertRegex(self.status_of_database(), f"(?s)nothing needs attention.*slot {self.slot} does not exist")
+        self.prepare("public.items").start()
+        self.until(lambda: "drom_capture_shop: changes can be missing" in self.status_of_database(), "it needs attention")
+        self.engine.stop()
+        self.sql(f"SELECT pg_create_logical_replication_slot('{self.slot}', 'pgoutput')")
+        self.sql("ALTER SCHEMA public RENAME TO sales")
+        self.assertIn("DELETE FROM sales." + MARKS, self.status_of_database())
 
     def test_the_operator_who_makes_a_lost_slot_anew_is_waited_for(self):
         self.load_and_stop()
@@ -107,6 +126,7 @@ class Slot(Capture):
     def test_initial_only_loads_once_without_a_slot_or_publication(self):
         self.load_and_stop(snapshotMode="initial_only")
         self.assertIn("no problems found", self.drom("doctor"))
+        self.assertNotIn("slot", self.status_of_database())
         self.sql("INSERT INTO items VALUES (2); CREATE TABLE later (id integer PRIMARY KEY); INSERT INTO later VALUES (7)")
         self.prepare("public.items,public.later", snapshotMode="initial_only").start()
         self.expect(("r", 7))
