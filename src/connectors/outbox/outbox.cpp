@@ -81,6 +81,8 @@ class OutboxEndpoint final : public Endpoint,
     // If a table has both a claim relay and a log or CDC relay, the latter's mode wins.
     Mode& mode = (*services_.modes)[{&services_.database, options_.table}];
     if (mode == Mode::claim) mode = options_.mode;
+    if (options_.mode == Mode::cdc)
+      services_.slots->try_emplace({&services_.database, options_.table}, options_.cdc);
     const auto [reader, first] =
         services_.distributors->try_emplace({&services_.database, options_.table});
     const bool named = !options_.subscriber.empty();
@@ -340,6 +342,7 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
   CrashGate& turns = context.shared<CrashGate>([] { return std::make_shared<CrashGate>(); });
   OutboxServices services{context.shard(), **database,    &SampleBoard::of(context),
                           &modes,          &distributors, &turns};
+  services.slots = &context.shared<outbox::RelaySlots>(std::make_shared<outbox::RelaySlots>);
   return std::unique_ptr<Endpoint>(
       std::make_unique<OutboxEndpoint>(context, services, std::move(*options)));
 }

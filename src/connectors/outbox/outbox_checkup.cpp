@@ -210,7 +210,7 @@ async<> examine_outbox(BuildContext& context, OutboxServices services, OutboxOpt
                        bool reads, Findings& out) {
   sql::Database& database = services.database;
   const auto relay = services.modes->find({&database, options.table});
-  if (!reads && !options.mode_given && relay != services.modes->end()) options.mode = relay->second;
+  if (!reads) follow_relay(services, options);
   const auto tables =
       sql::table_check(context, database, tables_of(database, *services.modes, options, reads));
   co_await tables(out);

@@ -33,14 +33,15 @@ class OutboxProducer final : public Producer {
   OutboxProducer(const OutboxServices& services, const OutboxOptions& options)
       : database_(services.database),
         clock_(services.clock),
-        modes_(services.modes),
+        services_(services),
         options_(options),
         filter_(options.headers),
         channel_(wake_channel(options.table)) {}
 
   async<Result<void>> open() override {
     if (prepared_) co_return Result<void>();
-    choose_table();
+    follow_relay(services_, options_);
+    insert_ = insert_statement(database_.dialect(), options_);
     Result<void> prepared =
         co_await prepare_tables(database_, options_.table, options_.create_table);
     if (prepared && options_.mode != Mode::claim)
@@ -78,14 +79,6 @@ class OutboxProducer final : public Producer {
                                               &slot, options_.create_table);
     if (ready) ready = co_await require_slot(database_, slot);
     co_return ready;
-  }
-  // Called after all routes are built.
-  void choose_table() {
-    if (!options_.mode_given && modes_) {
-      const auto relay = modes_->find({&database_, options_.table});
-      if (relay != modes_->end()) options_.mode = relay->second;
-    }
-    insert_ = insert_statement(database_.dialect(), options_);
   }
 
   async<> insert(Batch& batch, size_t first, size_t end, Scope& scope) {
@@ -137,8 +130,9 @@ class OutboxProducer final : public Producer {
     exchange.fail(Error(
         ErrorKind::not_connected,
         "a tableless event would be lost, because replication slot " + options_.cdc.slot +
-            " is missing, invalid, still being created, or of another database or plugin",
-        "`drom doctor` examines it; the relay makes a lost slot anew, which waits for the open transactions"));
+            " is missing, invalid, still being created, of another database or plugin, or has no publication",
+        "`drom doctor` examines it; the relay makes a lost slot anew, which waits for the open transactions; "
+        "if the relay has another `slot`, write that here too"));
   }
 
   // Wakes the relays of this process once the row is committed.
@@ -175,7 +169,8 @@ class OutboxProducer final : public Producer {
     out.params = {text_or_null(event_id), store_key(key),        text_or_null(type),
                   std::move(body.text),   std::move(body.bytes), std::move(headers),
                   std::move(*ms),         std::move(*live)};
-    if (options_.tableless) out.params.emplace_back(options_.cdc.slot);
+    if (options_.tableless)
+      out.params.insert(out.params.end(), {options_.cdc.slot, options_.cdc.publication});
     return out;
   }
 
@@ -186,7 +181,7 @@ class OutboxProducer final : public Producer {
 
   sql::Database& database_;
   Clock& clock_;
-  const RelayModes* modes_;
+  OutboxServices services_;
   OutboxOptions options_;
   HeaderFilter filter_;
   std::string channel_;
@@ -195,6 +190,14 @@ class OutboxProducer final : public Producer {
 };
 
 }  // namespace
+
+void follow_relay(const OutboxServices& services, OutboxOptions& options) {
+  const RelayModes::key_type table{&services.database, options.table};
+  if (!options.mode_given && services.modes && services.modes->contains(table))
+    options.mode = services.modes->at(table);
+  if (options.cdc.slot.empty() && services.slots && services.slots->contains(table))
+    options.cdc = services.slots->at(table);
+}
 
 std::unique_ptr<Producer> make_producer(const OutboxServices& services,
                                         const OutboxOptions& options) {

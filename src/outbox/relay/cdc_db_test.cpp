@@ -88,6 +88,21 @@ TEST_P(CdcModeDb, AnEventWithoutARowIsRefusedWhileNoSlotWouldStreamIt) {
   EXPECT_EQ(bodies("k"), std::vector<std::string>{"1"});
 }
 
+TEST_P(CdcModeDb, AWriterNeedsNoSlotOfItsOwnWhileTheRelayStreams) {
+  options.cdc.publication = publication_name(options.table);
+  OutboxOptions writer = options;
+  writer.tableless = true;
+  writer.cdc.slot += "_unread";
+  producer = make_producer(services(*database), writer);
+  ASSERT_TRUE(harness.run(producer->open()).ok());
+  run("SELECT pg_drop_replication_slot('" + writer.cdc.slot + "')::text");
+  start();
+  ASSERT_TRUE(streams());
+  send("1", "k");
+  ASSERT_TRUE(wait_for(1));
+  EXPECT_EQ(number("SELECT count(*) FROM outbox_x_log"), 0);
+}
+
 TEST_P(CdcModeDb, AnEventWithoutARowThatFailsGetsOne) {
   options.policy.attempts_max = 3;
   start([&](const Exchange& exchange) -> std::optional<Error> {

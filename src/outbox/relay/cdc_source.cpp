@@ -113,6 +113,8 @@ class CdcSource final : public LogSource {
     stats.streaming = streams();
     stats.slot_lag = slot_lag_;
   }
+  // Without the stream, nothing tells whether tableless events wait.
+  DueWork due_work() const override { return stream_ ? DueWork() : unread_; }
 
  private:
   // The last thing that the log has said of how rows are read.
@@ -126,6 +128,7 @@ class CdcSource final : public LogSource {
     stream_.reset();
     rows_.reset();
     slot_.begin(clock_.steady());
+    unread_ = {};
     logged_ = Logged::stream;
     place_ = tables_.mark().place;
   }
@@ -148,6 +151,10 @@ class CdcSource final : public LogSource {
     stream_.reset();
     rows_.reset();
     beat_snapshot_.reset();
+    unread_.failing_since = std::min(unread_.failing_since, clock_.steady());
+    unread_.last_error =
+        slot_name() +
+        " is not read, so it can retain the log and tableless events: " + error.message();
     log_polling(error.message());
   }
 
@@ -338,6 +345,7 @@ class CdcSource final : public LogSource {
 
   void came_back(sql::Lsn lsn) {
     beat_lsn_ = lsn;
+    unread_ = {};
     slot_.reached(lsn, 0);
     if (!beat_snapshot_) return;  // the statement has not answered yet
     tables_.synchronized({epoch_, lsn}, std::move(*beat_snapshot_));
@@ -389,6 +397,7 @@ class CdcSource final : public LogSource {
   sql::Lsn beat_lsn_ = 0;                     // where the last one came back
   bool told_of_untransacted_ = false;
   std::optional<int64_t> slot_lag_;
+  DueWork unread_;  // failures of the stream since its last heartbeat
 };
 
 }  // namespace

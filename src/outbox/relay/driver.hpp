@@ -8,7 +8,7 @@
 //   unpack(row), restore(row)                          from a row of the machine to an exchange
 //   leased()                                           whether rows may be sent now
 //   copy_done(receipts)                                log only: to the subscribers
-//   trouble()                                          log only: see LogSource
+//   trouble(), due_work()                              log only: see LogSource
 //   sample(), describe(stats)                          metrics; sample() returns the next delay
 #pragma once
 
@@ -70,7 +70,11 @@ class RelayDriver final : public RelayConsumer, public HoldAware, public KnowsDu
     if (Work::kReadsLog) r_.monitor.held = &held_.emplace(services, options, *rows_).monitor();
   }
 
-  DueWork due_work() const override { return r_.driver ? r_.monitor.due_work() : DueWork(); }
+  DueWork due_work() const override {
+    if (!r_.driver) return {};
+    if constexpr (Work::kReadsLog) return work_.due_work().with(r_.monitor.due_work());
+    return r_.monitor.due_work();
+  }
   ConsumerTraits traits() const override {
     ConsumerTraits traits;
     traits.in_flight_max = r_.options.in_flight_max;

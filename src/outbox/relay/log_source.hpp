@@ -9,6 +9,7 @@
 #include "drom/rt/clock.hpp"
 #include "drom/rt/log.hpp"
 #include "drom/sql/database.hpp"
+#include "machines/due_work.hpp"
 #include "outbox/machine/log_relay.hpp"
 #include "outbox/relay/figures.hpp"
 
@@ -75,6 +76,8 @@ class LogSource {
   virtual void describe(OutboxStats&) const {}
   // Why it cannot read, although it has the lease. The route reports it as the error of its source.
   virtual const Error* trouble() const { return nullptr; }
+  // What waits in it, although rows are read.
+  virtual DueWork due_work() const { return {}; }
 };
 
 std::unique_ptr<LogSource> make_log_tables(sql::Database& database, Clock& clock, Log& log,

@@ -34,6 +34,21 @@ std::vector<FailedMark> failures(const LogTrip& trip) {
   return out;
 }
 
+// The slot with the default name is left by mode=cdc, or made by a writer in another process.
+async<> warn_of_unread_slot(sql::Database& database, Log& log, const OutboxOptions& options) {
+  const Result<List> facts = co_await read_cdc_server(database);
+  if (!facts) co_return;
+  const std::string name = default_slot(*facts, options.table);
+  const Result<std::optional<SlotState>> slot = co_await slot_state(database, name);
+  if (!slot || !*slot || (*slot)->foreign || (*slot)->streamed || name == options.cdc.slot)
+    co_return;
+  log.warn(
+      options.uri,
+      "nobody reads replication slot " + name +
+          ", which retains the log and can hold tableless events that this relay will not send (give writers and relay the same `slot`; "
+          "pg_logical_slot_peek_binary_changes shows its events, and pg_drop_replication_slot drops it)");
+}
+
 }  // namespace
 
 class LogWork {
@@ -57,6 +72,8 @@ class LogWork {
       if (const auto risk = cdc_server_warning(*facts))
         r_.log.warn(r_.options.uri, risk->message());
     }
+    if (!r_.options.other_log && (r_.options.mode == Mode::log || !r_.options.cdc.slot.empty()))
+      co_await warn_of_unread_slot(r_.database, r_.log, r_.options);
     owner_ = r_.rng.uuid() + " " + process_name();
     source_ = r_.options.other_log ? r_.options.other_log.make_source(log_options())
               : r_.options.mode == Mode::cdc
@@ -133,6 +150,7 @@ class LogWork {
   }
 
   const Error* trouble() const { return source_ ? source_->trouble() : nullptr; }
+  DueWork due_work() const { return source_ ? source_->due_work() : DueWork(); }
   bool leased() const { return r_.machine().leads(r_.clock.steady()); }
 
   // A row that cannot be copied fails. A failed row is copied too, because it can be dead at once;

@@ -92,6 +92,9 @@ inline TableShape shape_of(const OutboxOptions& options) {
 // The mode in which this engine's routes read each table, for writers without a configured mode.
 using RelayModes = std::map<std::pair<const sql::Database*, std::string>, Mode>;
 
+// The options of its CDC relays, for writers of tableless events that name no slot.
+using RelaySlots = std::map<RelayModes::key_type, CdcOptions>;
+
 class Distributor;
 class Tenants;
 // The distributor of each outbox that this engine reads. Null: its reader has no subscriber name.
@@ -106,7 +109,11 @@ struct OutboxServices : Shard {
   Distributors* distributors = nullptr;
   CrashGate* turns = nullptr;
   Tenants* tenants = nullptr;  // set with OutboxOptions::tenants
+  RelaySlots* slots = nullptr;
 };
+
+// Gives a writer what it has left to the relay of its table. Call it after all routes are built.
+void follow_relay(const OutboxServices& services, OutboxOptions& options);
 
 std::unique_ptr<Producer> make_producer(const OutboxServices& services,
                                         const OutboxOptions& options);

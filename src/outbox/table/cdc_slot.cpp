@@ -137,7 +137,7 @@ async<Result<void>> prepare_publication(sql::Database& database, std::string tab
       co_return Error(
           ErrorKind::config,
           "publication " + publication + " does not tell what is inserted into " + log_table(table),
-          "if it is that of another schema's outbox, name this table with its schema; else: "
+          "if it is that of another schema's outbox, name this table with its schema; else, in one transaction: "
           "DROP PUBLICATION " +
               publication + "; " + cdc_ddl(table, publication));
     }

@@ -2,6 +2,7 @@
 
 #include "base/hex.hpp"
 #include "drom/base/json.hpp"
+#include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/sql.hpp"
@@ -331,16 +332,26 @@ FROM {log} AS l))",
 
 std::string message_prefix(std::string_view table) { return "drom." + std::string(table); }
 
+// Before PostgreSQL 18, no stream passes a time at which its publication was missing.
+// The last condition finds a running relay whose slot has another name than the writer assumes.
 std::string message_statement(std::string_view table) {
   return fill(
       R"(SELECT pg_logical_emit_message(true, '{prefix}', jsonb_strip_nulls(jsonb_build_object(
   'event_id', coalesce($1::text, gen_random_uuid()::text), 'key', $2::text, 'type', $3::text,
   'payload', $4::text, 'payload_bytes', encode($5::bytea, 'hex'), 'headers', $6::text,
   'created_at', now(), 'available_at', {available}, 'expires_at', {expires}))::text)
-FROM pg_replication_slots WHERE slot_name = $9::text AND confirmed_flush_lsn IS NOT NULL
-  AND restart_lsn IS NOT NULL AND wal_status <> 'lost'
-  AND plugin = 'pgoutput' AND database = current_database())",
+WHERE (EXISTS (SELECT FROM pg_publication WHERE pubname = $10::text)
+  OR EXISTS (SELECT FROM pg_publication_rel WHERE prrelid = to_regclass('{log}'))
+  OR current_setting('server_version_num')::integer >= 180000)
+AND (EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = $9::text
+  AND confirmed_flush_lsn IS NOT NULL AND restart_lsn IS NOT NULL AND wal_status <> 'lost'
+  AND plugin = 'pgoutput' AND database = current_database())
+OR EXISTS (SELECT FROM pg_replication_slots, pg_stat_get_activity(active_pid) AS a
+  WHERE a.pid = active_pid AND database = current_database() AND starts_with(a.query, 'START_REPLICATION')
+  AND strpos(a.query, 'messages ''true'', publication_names ''{publication}''') > 0)))",
       {{"prefix", message_prefix(table)},
+       {"log", log_table(table)},
+       {"publication", sql::kPostgres.quoted(publication_name(table))},
        {"available", sql::kPostgres.after_ms("$7")},
        {"expires", sql::kPostgres.after_ms("$8")}});
 }

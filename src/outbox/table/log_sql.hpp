@@ -108,7 +108,8 @@ struct LogAsTable {
 LogAsTable log_as_table(const std::string& table);
 
 // Writes an event to the write-ahead log alone: the parameters of Statements::insert.
-// It writes nothing and returns no row if the slot $9 would not stream the message.
+// It writes nothing and returns no row if neither the slot $9 with the publication $10 nor a
+// running relay would stream the message.
 std::string message_statement(std::string_view table);
 // The prefix of such messages; their text is a JSON object of the columns.
 std::string message_prefix(std::string_view table);
