@@ -23,7 +23,13 @@ std::string alter_publication(const Options& options) {
 // A table without a key can be published only without updates and deletes.
 std::string published_operations(const Options& options, const Listing& listing) {
   if (!listing.publication.empty()) return listing.operations;
-  return options.skips('u') && options.skips('d') ? "ct" : "cudt";
+  if (!options.skips('u') || !options.skips('d')) return "cudt";
+  const auto can_update = [&](const auto& one) {
+    return !one.second.captured ||
+           std::ranges::all_of(listing.leaves(one.second), &Listed::has_identity);
+  };
+  return options.routes_new_keys() && std::ranges::all_of(listing.tables, can_update) ? "cudt"
+                                                                                      : "ct";
 }
 
 std::string publish_statement(const Options& options, const Listing& listing,
@@ -33,7 +39,8 @@ std::string publish_statement(const Options& options, const Listing& listing,
   if (!listing.publication.empty())
     return ids.empty() ? "" : alter_publication(options) + " ADD TABLE " + tables + ";";
   return "CREATE PUBLICATION " + quoted_name(options.publication) +
-         (ids.empty() ? "" : " FOR TABLE ") + tables + " WITH (publish_via_partition_root = true" +
+         (ids.empty() ? "" : " FOR TABLE ") + tables +
+         " WITH (publish_via_partition_root = " + (listing.via_root ? "true" : "false") +
          (listing.publishes_generated ? ", publish_generated_columns = stored" : "") +
          (published_operations(options, listing) == "ct" ? ", publish = 'insert, truncate');"
                                                          : ");");
@@ -255,9 +262,11 @@ class Surveyor {
   void check_patterns() {
     for (const NameFilter::Pattern& pattern : options_.tables.include)
       if (std::ranges::none_of(captured_,
-                               [&](const Listed* one) { return pattern.matches(one->name); }))
+                               [&](const Listed* one) { return pattern.matches(one->name); })) {
         warn("no table matches '" + pattern.text + "' yet",
              "tableIncludeList takes regular expressions for SCHEMA.TABLE");
+        if (pattern.text.find_first_of("*+?[{(|") == kNone) ++out_.gaps;
+      }
     // The name of a partition does not count if its rows come under that of its root.
     std::vector<const Listed*> sent = captured_;
     std::erase_if(sent, [&](const Listed* table) {

@@ -151,10 +151,7 @@ void Changes::add_change(char operation, const sql::WalRelation& relation, sql::
   ++here_.nth;
   const ShapePtr& shape = tables_[relation.id].shape;
   if (!move_to(here_) || !shape) return;
-  // Debezium's router takes a row with a new key for a new event. Release 0.3.0 had no converters.
-  if (operation == 'u' && options_.router && options_.records->has_schemas() &&
-      changes_key(*shape, event))
-    operation = 'c';
+  if (operation == 'u' && options_.routes_new_keys() && changes_key(*shape, event)) operation = 'c';
   if (options_.skips(operation)) return;
   if (operation == 'd' && lacks_old_key(*shape, event))
     loader_.known().doubt(shape->name, "a delete had no key, because of another replica identity");

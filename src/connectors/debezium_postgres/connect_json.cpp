@@ -286,6 +286,7 @@ void append_scalar(std::string& out, const Value& value, const Type& type,
       return append_json(out, Value(take_clock_us(text) / (counts_ms(type, encoding) ? 1000 : 1)));
     case kTimestamp: return append_timestamp(out, text, counts_ms(type, encoding));
     case kTimestamptz:
+      if (!encoding.pads_zoned_times) return append_zoned(out, text, 0);
       return append_zoned(out, text, type.modifier < 0 ? 6 : static_cast<size_t>(type.modifier));
     case kTimetz: return append_zoned_time(out, text);
     case kInterval: return append_interval(out, text, encoding.intervals_as_text);

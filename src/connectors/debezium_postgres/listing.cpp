@@ -241,7 +241,7 @@ async<Result<Look>> look_at_catalog(sql::Database& database, const Options& opti
   listing->user = head[3].to_text();
   listing->publication = head[4].to_text();
   listing->operations = head[5].to_text();
-  listing->via_root = head[6] != Value(false);
+  listing->via_root = head[6].is_null() ? options.publishes_via_root : head[6] == Value(true);
   listing->can_publish_generated = sql::integer(head[7]) >= 180'000;
   listing->publishes_generated =
       head[4].is_null() ? listing->can_publish_generated : is_true(head[8]);

@@ -79,9 +79,14 @@ std::string order_of(const Definition& table) {
                    [&](size_t i) { return table.columns[i].name + table.columns[i].sorting; });
 }
 
+std::string typed_order_of(const Definition& table) {
+  return order_of(table) + " as " +
+         separated(table.key, ", ", [&](size_t i) { return table.columns[i].base_type; });
+}
+
 // A position means nothing in another order, so it is stored behind that.
 std::string position_text(const Definition& table, List position) {
-  position.insert(position.begin(), order_of(table));
+  position.insert(position.begin(), typed_order_of(table));
   return to_json(std::move(position));
 }
 
@@ -239,7 +244,9 @@ async<Result<void>> Loader::await_writers(const std::string& leaves, Load& load)
 
 async<Result<void>> Loader::read_chunk(const std::string& leaves, Load& load) {
   const Shape& shape = *load.shape;
-  if (!load.position.empty() && load.position[0].raw() != order_of(*load.definition))
+  // Release 0.3.0 has stored no types.
+  if (!load.position.empty() && load.position[0].raw() != typed_order_of(*load.definition) &&
+      load.position[0].raw() != order_of(*load.definition))
     load.position.clear();
   load.rows = std::min(load.rows, options_.chunk_rows);
   const List position(load.position.begin() + (load.position.empty() ? 0 : 1), load.position.end());

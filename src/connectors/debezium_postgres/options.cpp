@@ -81,6 +81,10 @@ Specs stream_options() {
           "filtered and all_tables create the publication and add the captured tables, and no others. no_tables and disabled change nothing. once creates it if it is missing, and otherwise leaves out the tables that it lacks.",
           "filtered"),
       flag(
+          "publishViaPartitionRoot",
+          "In a publication that the route creates, changes of partitions have the name of their root.",
+          "true"),
+      flag(
           "takeOver",
           "The slot is Debezium's: it must exist, and the tables that are captured at the first start count as loaded."),
       enum_option(
@@ -255,6 +259,8 @@ bool Options::excludes_or_masks(const std::string& column) const {
                              [&](const ColumnMask& mask) { return mask.columns.passes(column); });
 }
 
+bool Options::routes_new_keys() const { return router && records->has_schemas(); }
+
 bool has_no_effect(std::string_view option) {
   return std::ranges::count(fields_of(kWithoutEffect, ' '), option) > 0;
 }
@@ -306,6 +312,7 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
   out.publishes =
       is_among(config.text("publicationAutocreateMode"), {"filtered", "all_tables", "once"});
   out.follows_publication = config.text("publicationAutocreateMode") == "once";
+  out.publishes_via_root = config.flag("publishViaPartitionRoot");
   out.takes_over = config.flag("takeOver");
   out.slot_is_named = out.takes_over || config.given("slotName");
   out.where = config.where();
@@ -320,6 +327,8 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
   if (!read) return read.error();
   Result<RecordSettings> records = read_record_settings(config, context);
   if (!records) return records.error();
+  out.encoding.pads_zoned_times = records->release == RecordSettings::Release::current;
+  out.encoding.enum_defaults = records->release != RecordSettings::Release::v1_9;
   out.records = std::make_shared<RecordSettings>(std::move(*records));
   if (out.truncates_before_load && out.skips('t'))
     return Error(ErrorKind::config, "truncateBeforeLoad needs truncates, which this route skips",

@@ -39,6 +39,8 @@ struct Encoding {
   bool decimals_as_numbers = false;  // precise ones with a fixed scale
   bool java_reals = false;           // the bytes of a key choose its partition
   bool flat_arrays = false;          // a schema has one dimension
+  bool pads_zoned_times = true;      // from Debezium 2.1 on
+  bool enum_defaults = true;         // from 2.0 on
 };
 
 enum class Format : uint8_t { row, envelope, unwrapped, outbox };
@@ -51,10 +53,11 @@ struct Options {
   bool protects(const std::string& column) const;
   // The same, but not if columnIncludeList merely lacks it.
   bool excludes_or_masks(const std::string& column) const;
+  // Debezium's router takes a row with a new key for a new event. Release 0.3.0 had no converters.
+  bool routes_new_keys() const;
   bool skips(char operation) const { return skipped.find(operation) != std::string::npos; }
   std::string marks() const { return table + "_mark"; }
   std::string loads_table() const { return table + "_tables"; }
-  // Release 0.3.0 has made that table without these columns.
 
   std::string uri;
   Location where;
@@ -66,6 +69,7 @@ struct Options {
   std::string publication;
   bool publishes = true;             // it may create the publication and add tables to it
   bool follows_publication = false;  // one that exists chooses the tables
+  bool publishes_via_root = true;    // if it creates one
   bool takes_over = false;
   NameFilter schemas, tables, columns;
   std::string skipped;  // of c, u, d and t

@@ -23,6 +23,8 @@ RecordSettings records_of(std::map<std::string, std::string> settings,
     out.field_names =
         static_cast<Adjustment>(in.choice("field.name.adjustment.mode", adjustment_modes()));
   out.delimiter = in.text("topic.delimiter", ".");
+  out.release =
+      static_cast<RecordSettings::Release>(in.choice("debezium.version", {"3.7", "2.0", "1.9"}));
   uint32_t heartbeat_ms = 0;
   if (!to_number(in.text("heartbeat.interval.ms", "0"), heartbeat_ms))
     in.refuse("heartbeat.interval.ms", "it is no number", "write milliseconds, or 0 for none");

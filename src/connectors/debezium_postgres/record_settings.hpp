@@ -32,6 +32,8 @@ struct RecordSettings {
   Adjustment schema_names = Adjustment::none, field_names = Adjustment::none;
   bool includes_unknown = false;
   std::string delimiter;
+  enum class Release : uint8_t { current, v2_0, v1_9 };
+  Release release = Release::current;  // of Debezium, whose values are written
 
   milliseconds heartbeat_every{};                 // 0: never
   std::string heartbeat_prefix, heartbeat_topic;  // the latter can be empty

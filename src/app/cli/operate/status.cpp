@@ -240,7 +240,7 @@ void print_survey(const Client& client, const Survey& survey) {
   for (const Concern& concern : survey.concerns) {
     say(concern.kind + margin.substr(concern.kind.size()) +
         (concern.subject.empty() ? "" : concern.subject + ": ") + concern.what);
-    for (const std::string& why : concern.why) say(margin + printable(why, 300));
+    for (const std::string& why : concern.why) say(margin + printable(why, 1000));
     if (!concern.next.empty()) say(margin + "-> " + concern.next);
   }
   say("");

@@ -7,6 +7,7 @@
 #include "connectors/debezium_postgres/import/draft.hpp"
 #include "connectors/debezium_postgres/options.hpp"
 #include "connectors/debezium_postgres/record_settings.hpp"
+#include "connectors/debezium_postgres/records/cast.hpp"
 #include "drom/base/json.hpp"
 
 namespace drom::capture {
@@ -20,7 +21,6 @@ constexpr std::string_view kIdle =
     "heartbeat.topics.prefix schema.history. database.history database.history. database.server.id "
     "database.include.list database.whitelist database.tcpKeepAlive database.query.timeout.ms quarkus. "
     "retriable.restart.connector.wait.ms include.schema.changes signal.enabled.channels snapshot.delay.ms "
-    "publish.via.partition.root "
     "streaming.delay.ms query.fetch.size custom.metric.tags topic.cache.size extended.headers.enabled";
 // Each setting of Debezium 3.7 or of Connect that bears on records begins with one of these, as do
 // those of their distributions.
@@ -130,6 +130,11 @@ class Planner {
           "database.server.name",
           "without topic.prefix only Debezium 1 runs this file, so the route does as 1.9 does");
     }
+    if (version_ && *version_ < std::pair(2, 1))
+      records_["debezium.version"] = version_->first < 2 ? "1.9" : "2.0";
+    if (version_ && *version_ < std::pair(1, 9))
+      draft_.note("--debezium-version",
+                  "the route writes the values of 1.9, the earliest release that it knows");
     if (version_ && version_->first < 2) {
       if (settings.contains("database.server.name")) settings.erase("topic.prefix");
       settings.emplace("schema.name.adjustment.mode", "avro");
@@ -185,6 +190,9 @@ class Planner {
       }
       chain.push_back(alias);
       records_[prefix + "type"] = type;
+      if (type.starts_with("org.apache.kafka.connect.transforms.Cast$"))
+        draft_.note(prefix + "spec",
+                    "the route stops at a field that it cannot cast; " + std::string(kCasts));
       if (version_ && *version_ < std::pair(3, 2) && type.ends_with(".ExtractNewRecordState") &&
           !options.contains("delete.tombstone.handling.mode"))
         records_[prefix + "delete.handling.mode"] = "drop";  // their default
@@ -377,9 +385,14 @@ class Planner {
     const auto is_in_name = [&](std::string_view word) {
       return ascii_lower(name).find(word) != kNone;
     };
-    if (!is_listed(name, kFamilies) &&
-        std::ranges::none_of(fields_of(kProtectingWords, ' '), is_in_name))
+    // No setting has a quote in its name, and the route has all that begin with "publication.".
+    const bool unknown = !is_listed(name, kFamilies) || name.find('"') != kNone;
+    if (name.starts_with("publication.") ||
+        (unknown && std::ranges::none_of(fields_of(kProtectingWords, ' '), is_in_name)))
       return draft_.note(name, "left out; it has no effect on the records of Debezium 3.7");
+    if (name == "sink.type")
+      draft_.step(
+          "Replace the route's last step. It sends to Kafka, so the connector's sink would miss the changes.");
     const auto foreign = std::ranges::find(spec_.foreign, option, &ForeignOption::name);
     draft_.refuse(name, foreign == spec_.foreign.end() ? "not supported" : foreign->instead);
   }
@@ -388,11 +401,9 @@ class Planner {
   std::optional<std::pair<int, int>> version_;
   ConfigSpec spec_ = endpoint_spec();
   // It begins with Debezium's defaults, where ours differ.
-  Settings source_{{"format", "envelope"},
-                   {"ordering", "commit"},
-                   {"skippedOperations", "t"},
-                   {"takeOver", "true"},
-                   {"tombstonesOnDelete", "true"}};
+  Settings source_{
+      {"format", "envelope"},     {"ordering", "commit"}, {"publishViaPartitionRoot", "false"},
+      {"skippedOperations", "t"}, {"takeOver", "true"},   {"tombstonesOnDelete", "true"}};
   Settings records_;  // what the source takes under Connect's names
   Settings target_;
   bool drops_slot_ = false;

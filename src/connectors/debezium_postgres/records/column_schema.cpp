@@ -180,7 +180,8 @@ Part column_part(const Type& type, const ColumnFacts& facts, const Encoding& enc
   }
   out.column_type = type;
   out.optional = !facts.required;
-  if (out.type != "struct") out.fallback = default_text(type, facts);
+  if (out.type != "struct" && (encoding.enum_defaults || facts.labels.is_null()))
+    out.fallback = default_text(type, facts);
   if (facts.required) out.if_null = out.fallback.is_null() ? zero_text(type) : out.fallback;
   // This one has no digits after the second.
   if (facts.required && out.fallback.is_null() && type.oid == kTimestamptz && !type.array)

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/text.hpp"
+#include "connectors/debezium_postgres/records/cast.hpp"
 #include "connectors/debezium_postgres/records/transforms.hpp"
 #include "drom/base/json.hpp"
 
@@ -99,6 +100,25 @@ Edit mask_field(const SettingsReader& in) {
   };
 }
 
+Edit cast_fields(const SettingsReader& in) {
+  std::map<std::string, std::string> types;
+  for (const std::string& entry : in.list("spec")) {
+    std::string_view rest = entry;
+    const std::string name(trim(take_field(rest, ':'))), type = ascii_lower(trim(rest));
+    if (!is_among(type, {"int16", "int32", "int64", "float64", "boolean", "string"}))
+      in.refuse("spec", "'" + entry + "' is not supported",
+                "write FIELD:TYPE; " + std::string(kCasts));
+    types[name] = type == "float64" ? "double" : type;
+  }
+  if (types.empty()) in.required("spec");
+  return [types](Part& part, const Draft&) {
+    Result<void> done;
+    for (Part& one : part.fields)
+      if (done && types.contains(one.field)) done = cast_field(one, types.at(one.field));
+    return done;
+  };
+}
+
 // The struct of one column, such as a point, has no origins for its fields.
 Result<void> add_flat(Part& to, Part from, const std::string& prefix,
                       const std::string& delimiter) {
@@ -155,6 +175,7 @@ Edit read_edit(std::string_view type, const SettingsReader& in) {
   if (type == "ReplaceField") return on_struct(in, replace_field(in));
   if (type == "InsertField") return on_struct(in, insert_field(in));
   if (type == "MaskField") return on_struct(in, mask_field(in));
+  if (type == "Cast") return on_struct(in, cast_fields(in));
   if (type == "Flatten") return on_struct(in, flatten_fields(in));
   return nullptr;
 }

@@ -231,6 +231,26 @@ class Long(Migrations):
         self.start("public.items", snapshotMode="no_data")
         self.assertEqual([body["id"] for body in self.bodies(2)], ["10", "5"])
 
+    def test_a_position_that_is_stored_after_the_look_at_a_retyped_key_is_not_used(self):
+        self.sql(f"{ITEMS}; INSERT INTO items SELECT generate_series(8, 999)")
+        self.start("public.items", "delay: { constant: 100 }", maxInFlight=1, incrementalSnapshotChunkSize=1)
+        late = self.until(lambda: self.sql("SELECT position FROM drom_capture_shop_tables WHERE position > ''"), "a position")[0][0]
+        self.engine.kill()
+        self.sql("DELETE FROM items WHERE id <> 10; ALTER TABLE items ALTER id TYPE text")
+        self.start("public.items", skippedOperations="d")
+        self.stop_after_loads()
+        self.sql(f"TRUNCATE got; UPDATE drom_capture_shop_tables SET position = '{late}'")
+        self.start("public.items", skippedOperations="d")
+        self.assertEqual(self.bodies(1), [{"id": "10", "n": None}])
+
+    def test_the_status_of_a_copy_names_a_table_that_is_gone(self):
+        self.sql(ITEMS)
+        self.start("public.items,public.later_.*", truncateBeforeLoad=True)
+        self.until(lambda: "behind" in self.drom("status"), "there is a checkpoint")
+        self.assertNotIn("left out", self.drom("status"))
+        self.sql("ALTER TABLE items RENAME TO stock; CREATE VIEW items AS TABLE stock")
+        self.until(lambda: "tables or changes are left out" in self.drom("status"), "the status has it")
+
     def test_a_load_begins_anew_when_its_key_sorts_otherwise(self):
         self.sql("CREATE EXTENSION citext; CREATE TABLE items (id text COLLATE \"C\" PRIMARY KEY); INSERT INTO items VALUES ('a'), ('B')")
         self.start("public.items", snapshotMode="no_data")

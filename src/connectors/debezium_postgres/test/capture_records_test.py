@@ -63,6 +63,34 @@ class Records(Capture):
             ("Struct{shop=a}", '{"id":1,"shop":"a","op":"c"}'), ("Struct{shop=a}", '{"id":2,"shop":"a","op":"u"}'),
             ("Struct{shop=a}", None), ("Struct{shop=b}", '{"id":2,"shop":"b","op":"c"}'), ("Struct{}", '{"id":3,"shop":null,"op":"c"}'))])
 
+    def test_debezium_1_has_short_times_and_no_default_of_an_enum(self):
+        self.sql("""CREATE TYPE state AS ENUM ('new'); CREATE TABLE items (id integer PRIMARY KEY, s state DEFAULT 'new', at timestamptz);
+            INSERT INTO items VALUES (1, NULL, '2026-01-01 08:00:00.12Z')""")
+        self.start("public.items", **settings(UNWRAP | {"value.converter": JSON, "debezium.version": "1.9"}))
+        self.assertEqual(self.got(1)[0][2]["payload"], {"id": 1, "s": None, "at": "2026-01-01T08:00:00.12Z"})
+
+    def test_a_cast_is_exact_or_stops_the_route(self):
+        self.sql("CREATE TABLE items (id integer PRIMARY KEY, price numeric(5, 2)); INSERT INTO items VALUES (1, -1.50)")
+        engine = self.start("public.items", **settings(UNWRAP | {
+            "transforms": "u,c", "transforms.c.type": "org.apache.kafka.connect.transforms.Cast$Value",
+            "transforms.c.spec": "id:string,price:float64,n:int32"}))
+        self.assertEqual(self.got(1)[0][2], {"id": "1", "price": -1.5})
+        self.sql("ALTER TABLE items ADD n bigint; UPDATE items SET n = 5000000000")
+        self.until(lambda: "cannot cast the field n from int64 to int32" in engine.log(), "it says why")
+
+    def test_an_outbox_is_published_with_updates_only_if_it_has_a_key(self):
+        self.sql("CREATE TABLE outbox (id integer, aggregatetype text, aggregateid text, payload text)")
+        self.prepare("public.outbox", **settings({"value.converter": JSON}, format="outbox"))
+        self.assertIn("publish = 'insert, truncate'", self.drom("doctor"))
+        self.sql("ALTER TABLE outbox ADD PRIMARY KEY (id)")
+        self.assertIn("WITH (publish_via_partition_root = true);", self.drom("doctor"))
+
+    def test_a_new_publication_can_give_each_partition_its_topic(self):
+        self.sql("CREATE TABLE t (id integer PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE t1 PARTITION OF t DEFAULT")
+        self.start("public.t.*", publishViaPartitionRoot=False, snapshotMode="no_data")
+        self.sql("INSERT INTO t VALUES (1)")
+        self.assertEqual(self.texts(1)[0][0], "shop.public.t1")
+
     def hides(self, form, **options):
         """Returns the rows that are held: a loaded one, an update with a large value that is read again, and one with its old row."""
         self.sql(f"""CREATE TABLE items (id integer PRIMARY KEY, a text, b text, c varchar(8), d text, n bigint);

@@ -119,6 +119,7 @@ class Printed(Importing):
                "transforms.o.table.field.event.payload.id": "a", "transforms.u.type": "io.debezium.transforms.ExtractNewRecordState"}
         got = self.convert(WORKER, {name: value for name, value in (CONNECTOR | old).items() if value})
         self.assertEqual(got[MORE + "transforms.u.delete.handling.mode"], "drop")
+        self.assertEqual(got[MORE + "debezium.version"], "1.9")
         self.assertIn("the route does as 1.9 does", self.said)
 
     def test_no_reference_stays_as_a_pattern(self):
@@ -162,6 +163,15 @@ class Printed(Importing):
                          [("note", "owner"), ("not honoured", "provide.transaction.metadata")])
         self.validate()
 
+    def test_names_that_debezium_ignores_get_a_note_unless_they_seem_to_protect_data(self):
+        self.expect({'tombstones.on.delete"': "false", "publication.include.tables": "a"}, {"tombstonesOnDelete": "true"})
+        self.assertEqual(self.said.count("has no effect"), 2)
+        self.assertEqual(self.convert(WORKER, CONNECTOR | {'column.exclude.list"': "a"}, code=1), {})
+
+    def test_another_sink_has_to_be_written_before_the_connector_stops(self):
+        self.convert({f"debezium.source.{name}": value for name, value in CONNECTOR.items()} | {"debezium.sink.type": "sqs"}, code=1)
+        self.assertRegex(self.said, "(?s)Replace the route's last step.*Stop the connector")
+
     def test_secrets_and_salts_come_from_variables(self):
         self.convert(WORKER, CONNECTOR | {
             "column.mask.hash.v2.SHA-256.with.salt.s3cret": "public.a.mail", "database.sslpassword": "s3cret",
@@ -176,7 +186,7 @@ class Printed(Importing):
     def test_a_slot_that_cannot_be_taken_over_gets_a_successor(self):
         for settings, options in (({"plugin.name": "decoderbufs"}, {"takeOver": None, "snapshotMode": "no_data"}),
                                   ({"slot.drop.on.stop": "true"}, {"takeOver": "true", "snapshotMode": None})):
-            self.expect(settings, options | {"slotName": "debezium_drom"})
+            self.expect(settings, options | {"slotName": "debezium_drom", "publishViaPartitionRoot": "false"})
             self.assertIn("pg_create_logical_replication_slot('debezium_drom', 'pgoutput')", self.said)
 
 

@@ -254,6 +254,14 @@ class Records(Capture):
                                  (OF_KAFKA + "ValueToKey", {"fields": "op,after_id"}), (OF_KAFKA + "HoistField$Key", {"field": "k"}))
              | gone))
 
+    def test_casts(self):
+        spec = "id:int64,a:float64,b:string,c:FLOAT64, d:string,e:string,f:int64,absent:int32,__deleted:boolean"
+        casts = chain((UNWRAP, {MODE: "rewrite"}), (OF_KAFKA + "Cast$Value", {"spec": spec}), (OF_KAFKA + "Cast$Key", {"spec": "id:string"}))
+        self.compare(
+            "CREATE TABLE t (id serial PRIMARY KEY, a numeric(20, 2) DEFAULT 1.5, b numeric(9, 6) NOT NULL, c bigint, d int2, e uuid, f date)",
+            ["INSERT INTO t VALUES (1, 123456789012345678.90, -0.000001, 9007199254740993, -4, gen_random_uuid(), '2026-01-01')",
+             "INSERT INTO t VALUES (2, NULL, 0); DELETE FROM t WHERE id = 1"], ("t", 3, casts), ("t", 3, casts | apicurio()))
+
     def test_a_record_that_is_too_large_leaves_each_row_with_its_latest_change(self):
         self.sql("CREATE TABLE items (id integer PRIMARY KEY, n integer, filler text); INSERT INTO items VALUES (0, 0), (1, 0)")
         reader = Topics(f"{self.slot}b0.items")
