@@ -256,9 +256,11 @@ class Records(Capture):
 
     def test_casts(self):
         spec = "id:int64,a:float64,b:string,c:FLOAT64, d:string,e:string,f:int64,absent:int32,__deleted:boolean"
-        casts = chain((UNWRAP, {MODE: "rewrite"}), (OF_KAFKA + "Cast$Value", {"spec": spec}), (OF_KAFKA + "Cast$Key", {"spec": "id:string"}))
+        casts = chain((UNWRAP, {MODE: "rewrite"}), (OF_KAFKA + "Cast$Value", {"spec": spec}),
+                      (OF_KAFKA + "Cast$Key", {"spec": "id:string"}))
         self.compare(
-            "CREATE TABLE t (id serial PRIMARY KEY, a numeric(20, 2) DEFAULT 1.5, b numeric(9, 6) NOT NULL, c bigint, d int2, e uuid, f date)",
+            "CREATE TABLE t (id serial PRIMARY KEY, a numeric(20, 2) DEFAULT 1.5, b numeric(9, 6) NOT NULL, "
+            "c bigint, d int2, e uuid, f date)",
             ["INSERT INTO t VALUES (1, 123456789012345678.90, -0.000001, 9007199254740993, -4, gen_random_uuid(), '2026-01-01')",
              "INSERT INTO t VALUES (2, NULL, 0); DELETE FROM t WHERE id = 1"], ("t", 3, casts), ("t", 3, casts | apicurio()))
 
