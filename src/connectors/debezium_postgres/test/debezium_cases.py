@@ -164,7 +164,7 @@ class BesideDebezium(Capture):
         debezium = self.debezium(files)
         with repeating(lambda: self.sql("UPDATE items SET n = n + 1"), 0.01):
             self.imported(files)
-            self.until(lambda: "stop the connector" in self.engine.log() and len(topics.read()) > 500, "the route waits for the slot")
+            self.until(lambda: "whose slot it is" in self.engine.log() and len(topics.read()) > 500, "the route waits for the slot")
             debezium.kill()
             self.until(lambda: sum(b'"drom"' in record.value() for record in topics.read()) > 2000, "the route has taken over")
         last = int(self.sql("SELECT max(n) FROM items")[0][0])
