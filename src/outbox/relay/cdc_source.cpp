@@ -113,8 +113,11 @@ class CdcSource final : public LogSource {
     stats.streaming = streams();
     stats.slot_lag = slot_lag_;
   }
-  // Without the stream, nothing tells whether tableless events wait.
-  DueWork due_work() const override { return stream_ ? DueWork() : unread_; }
+  // Without the stream, nothing tells whether tableless events wait. A relay that has never
+  // streamed from this server, as behind a pooler, works by polling.
+  DueWork due_work() const override {
+    return stream_ || tables_.mark().place.lsn == 0 ? DueWork() : unread_;
+  }
 
  private:
   // The last thing that the log has said of how rows are read.
