@@ -1,5 +1,6 @@
 #include "files/claim.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <climits>
 
@@ -104,7 +105,7 @@ Claimed failure(Error error, const std::shared_ptr<Marker>& marker) {
   Claimed out;
   // Not an error if another process has taken the file meanwhile.
   if (error.type != "ENOENT") {
-    out.state = Claimed::State::failed;
+    if (error.type != kForeignMarker) out.state = Claimed::State::failed;
     out.error = std::move(error);
   }
   if (marker) {
@@ -289,7 +290,7 @@ class Recoverer {
       if (file.name.ends_with(kProbeSuffix)) undo_probe(joined(name, file.name));
     }
     if (!rules_.pre_move.empty()) bring_back(name);
-    if (!rules_.recursive || depth >= 64) return {};
+    if (depth >= std::min<int64_t>(rules_.depth_max, 64)) return {};
     for (const std::string& sub : listing->folders) {
       if (sub.starts_with('.') && !rules_.hidden_folders) continue;
       const Result<void> walked = folder(joined(name, sub), depth + 1);

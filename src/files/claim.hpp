@@ -47,8 +47,8 @@ struct Claimed {
   enum class State : uint8_t {
     ready,
     unreadable,  // claimed, but the content cannot be taken: `error` of kind data
-    busy,        // another consumer has it, it is being written, or it is gone
-    failed,      // `error`; nothing was claimed
+    busy,    // another consumer has it, it is being written, or it is gone. `error`: that can last
+    failed,  // `error`; nothing was claimed
   };
   State state = State::busy;
   ReadText content;
@@ -85,7 +85,7 @@ Result<Finished> finish(const FinishJob& job);
 // Startup recovery: deletes stale markers, and restores files that a killed process had renamed or
 // moved to the adjacent `pre_move` folder.
 struct Recovery {
-  bool recursive = false;
+  int64_t depth_max = 1;  // the directory itself
   bool hidden_folders = false;
   bool orphan_markers = true;
   bool marks = false;    // a renamed file is restored only if its marker is free

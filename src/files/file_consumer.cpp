@@ -72,7 +72,7 @@ class FileConsumer final : public Consumer, public Redelivering, public KnowsDue
 
  private:
   async<Result<FolderPtr>> open_outside(const Target* target);
-  async<Result<void>> repair();
+  async<Result<void>> repair(bool at_start);
   async<Result<Batch>> next_files(size_t max);
   async<Result<void>> look_around();
   bool may_take(const FileInfo& file, SteadyTime now);
@@ -111,6 +111,7 @@ class FileConsumer final : public Consumer, public Redelivering, public KnowsDue
   std::vector<Unfinished> unfinished_;
   SteadyTime next_repair_{};
   uint64_t deliveries_ = 0;
+  size_t told_unreadable_ = 0;
   bool told_filter_ = false;
   bool told_charset_ = false;
   int64_t found_ = 0;  // in the last scan
@@ -142,17 +143,12 @@ async<Result<void>> FileConsumer::open() {
   pre_outside_ = std::move(*pre);
   // A file that waits to be put away would come back.
   if (o_.repair_interval > milliseconds(0) && !unfinished_.empty()) co_return Result<void>();
-  co_return co_await repair();
+  co_return co_await repair(true);
 }
 
-async<Result<void>> FileConsumer::repair() {
-  next_repair_ = s_.clock.steady() + o_.repair_interval;
-  Recovery recovery;
-  recovery.recursive = o_.scan.recursive;
-  recovery.hidden_folders = o_.scan.hidden_folders;
-  recovery.orphan_markers = o_.orphan_markers && o_.marks;
-  recovery.marks = o_.marks && !o_.server.empty();
-  if (o_.pre_move && o_.pre_move->plain()) recovery.pre_move = o_.pre_move->beside();
+async<Result<void>> FileConsumer::repair(bool at_start) {
+  next_repair_ = s_.clock.steady() + repair_interval(o_);
+  const Recovery recovery = plan_recovery(o_, at_start);
   auto work = [directory = directory_, recovery] { return recover(directory, recovery); };
   Result<size_t> returned = co_await s_.files->lane().call(std::move(work));
   if (!returned) co_return returned.error();
@@ -177,8 +173,8 @@ async<Result<Batch>> FileConsumer::next_files(size_t max) {
     if (!due) co_return Batch();
     co_await finish_leftovers();
     Result<void> looked;
-    if (o_.repair_interval > milliseconds(0) && busy_.empty() && s_.clock.steady() >= next_repair_)
-      looked = co_await repair();
+    if (repair_interval(o_) > milliseconds(0) && busy_.empty() && s_.clock.steady() >= next_repair_)
+      looked = co_await repair(false);
     if (looked) looked = co_await look_around();
     if (!looked) co_return looked.error();
   }
@@ -224,6 +220,11 @@ async<Result<void>> FileConsumer::look_around() {
   *o_.remembered = std::max(*o_.remembered, scanned->files.size() + kRememberedFiles);
   const Result<void> filtered = apply_filters(o_, *directory_, scope(), scanned->files);
   if (!std::exchange(told_filter_, !filtered) && !filtered) warn(filtered.error().message());
+
+  if (const size_t count = scanned->unreadable.size();
+      count > std::exchange(told_unreadable_, count))
+    warn("the files of " + std::to_string(count) + (count == 1 ? " subfolder" : " subfolders") +
+         " are left out: " + scanned->unreadable.back().message());
 
   const SteadyTime now = s_.clock.steady();
   const auto id_of = [](const FileInfo& file) { return message_number(file.name); };
@@ -307,6 +308,11 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
   for (size_t i = 0; i < wanted.size(); ++i) {
     const bool taken =
         claimed[i].state == Claimed::State::ready || claimed[i].state == Claimed::State::unreadable;
+    const int64_t id = message_number(wanted[i].origin.name);
+    if (taken || !claimed[i].error)
+      failures_.unstuck(id);
+    else
+      failures_.stuck(id, s_.clock.steady(), *claimed[i].error);
     if (taken) {
       batch.push_back(deliver(std::move(wanted[i]), std::move(claimed[i])));
       continue;
@@ -315,7 +321,6 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
     if (claimed[i].state != Claimed::State::failed) continue;
     note_failure(wanted[i].origin.name);
     problem = std::move(claimed[i].error);
-    failures_.stuck(message_number(wanted[i].origin.name), s_.clock.steady(), *problem);
     warn(problem->message());
   }
   // Only delivered files use up the limit, or a locked one would hide those behind it.

@@ -11,6 +11,8 @@
 
 namespace drom::file {
 
+inline constexpr std::string_view kForeignMarker = "ForeignMarker";  // see Folder::lock()
+
 // The content of one folder, without links and special files.
 struct Listing {
   std::vector<std::string> folders;
@@ -90,6 +92,7 @@ class Folder {
   virtual void drop_leftovers(WallTime now) const = 0;
 
   // Creates the file `marker`, or takes it over from a dead process. Null: another consumer has it.
+  // An error of the type kForeignMarker: no process of ours has it, and none will take it over.
   virtual Result<std::shared_ptr<Marker>> lock(std::string_view marker,
                                                std::string_view file) const = 0;
   // Deletes the file `marker` if no running process holds it.

@@ -74,4 +74,23 @@ FinishJob plan_finish(const ConsumerOptions& options, const InFlight& file, Rece
   return job;
 }
 
+Recovery plan_recovery(const ConsumerOptions& options, bool at_start) {
+  // After the start, a local marker without a lock can be that of a running Camel.
+  const bool cautious = options.server.empty() && !at_start;
+  Recovery out;
+  if (options.scan.recursive) out.depth_max = options.scan.max_depth;
+  out.hidden_folders = options.scan.hidden_folders;
+  out.orphan_markers = options.orphan_markers && options.marks && !cautious;
+  out.marks = options.marks && (cautious || !options.server.empty());
+  if (options.pre_move && options.pre_move->plain()) out.pre_move = options.pre_move->beside();
+  return out;
+}
+
+// No scan finds the file that a killed process has left in the folder of preMove.
+milliseconds repair_interval(const ConsumerOptions& options) {
+  constexpr milliseconds kLocalRepairInterval{10'000};
+  const bool hides_files = options.marks && options.pre_move && options.pre_move->plain();
+  return hides_files && options.server.empty() ? kLocalRepairInterval : options.repair_interval;
+}
+
 }  // namespace drom::file

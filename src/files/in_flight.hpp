@@ -35,4 +35,8 @@ struct Ending {
 FinishJob plan_finish(const ConsumerOptions& options, const InFlight& file, Receipt& receipt,
                       const Ending& ending, const EvalScope& scope, std::string& problem);
 
+Recovery plan_recovery(const ConsumerOptions& options, bool at_start);
+// Between two recoveries; 0: only when the source opens.
+milliseconds repair_interval(const ConsumerOptions& options);
+
 }  // namespace drom::file

@@ -38,6 +38,8 @@ class Walk {
       Result<void> walked = folder(full, depth + 1);
       // Skip a folder that has vanished or is unreadable.
       if (!walked && walked.error().retryable()) return walked;
+      if (!walked && walked.error().kind == ErrorKind::denied)
+        out_.unreadable.push_back(walked.error());
     }
     return {};
   }

@@ -50,6 +50,7 @@ struct ScanRules {
 // Has no limit: any number of files can stay in place, and a new one can be behind them.
 struct Scan {
   std::vector<FileInfo> files;
+  std::vector<Error> unreadable;  // subfolders
 };
 
 // `only`: when not empty, the one name that is wanted.

@@ -1,4 +1,6 @@
 #include "connectors/file/file_fixture.hpp"
+#include "machines/due_work.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/memory_idempotent_repository.hpp"
 
 namespace drom {
@@ -248,6 +250,7 @@ TEST_F(FileConsumer, LeavesAFileToTheConsumerThatHasItsMarker) {
   Batch mine = poll();
   ASSERT_EQ(mine.size(), 1u);
   EXPECT_TRUE(harness.run(other->poll(10)).value().empty());
+  EXPECT_EQ(dynamic_cast<KnowsDueWork&>(*other).due_work().failing_since, kNotWaiting);
   settle(std::move(mine), Outcome::released);
   EXPECT_EQ(harness.run(other->poll(10)).value().size(), 1u);
 }
@@ -302,6 +305,31 @@ TEST_F(FileConsumer, MovesAsideFirstAndBringsBackAfterAKill) {
   harness.advance(seconds(60));
   settle(poll(), Outcome::done);
   EXPECT_EQ(all(), Names{".camel/a.txt"});
+}
+
+TEST_F(FileConsumer, BringsBackWhatAnotherProcessHadMovedAsideWhenItWasKilled) {
+  if (over_sftp()) return;  // its markers end by a lease
+  put("a.txt");
+  auto other_source = endpoint({{"preMove", ".inprogress"}});
+  auto other = other_source->make_consumer().value();
+  ASSERT_TRUE(harness.run(other->open()).ok());
+  ASSERT_EQ(harness.run(other->poll(10)).value().size(), 1u);
+  open({{"preMove", ".inprogress"}});
+  put("of-camel.camelLock", "");
+  harness.advance(seconds(11));
+  EXPECT_TRUE(poll().empty());
+  other.reset();
+  harness.advance(seconds(11));
+  EXPECT_EQ(names(poll()), Names{"a.txt"});
+  EXPECT_TRUE(exists("of-camel.camelLock"));
+}
+
+TEST_F(FileConsumer, LeavesTheMarkersBelowMaxDepth) {
+  if (over_sftp()) return;
+  put("a/x.camelLock", "");
+  put("a/b/x.camelLock", "");
+  open({{"recursive", "true"}, {"maxDepth", "2"}});
+  EXPECT_EQ(all(), Names{"a/b/x.camelLock"});
 }
 
 TEST_F(FileConsumer, LeavesAsideWhatALivingProcessHasMovedAside) {

@@ -38,11 +38,20 @@ bool has_our_text(int fd) {
 }
 
 // Takes over an existing marker if a Dromedary process created it and it is not locked.
-Fd take_over(const Place& marker) {
-  Fd fd(::openat(marker.folder.get(), marker.base.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
-  if (!fd || !try_lock(fd.get()) || !has_our_text(fd.get()) || !still_named(marker, fd.get()))
-    return Fd();
-  return fd;
+Result<Fd> take_over(const Place& marker, const std::string& file) {
+  const int folder = marker.folder.get();
+  Fd fd(::openat(folder, marker.base.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
+  const bool writable = bool(fd);
+  // That of another user still shows whether its process runs.
+  if (!fd && errno == EACCES)
+    fd = Fd(::openat(folder, marker.base.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (fd ? !try_lock(fd.get()) || !still_named(marker, fd.get()) : errno == ENOENT) return Fd();
+  if (writable && has_our_text(fd.get())) return fd;
+  Error foreign(ErrorKind::transient,
+                "'" + file + "' is locked by '" + marker.shown + "' of another program or user",
+                "remove that marker if its program has ended");
+  foreign.type = kForeignMarker;
+  return foreign;
 }
 
 // An advisory lock on the marker distinguishes it from the stale marker of a killed process.
@@ -67,7 +76,9 @@ Result<std::shared_ptr<Marker>> acquire(Place marker, const std::string& file) {
                  O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644));
   if (!fd) {
     if (errno != EEXIST) return io_error(errno, "lock", file);
-    fd = take_over(marker);
+    Result<Fd> taken = take_over(marker, file);
+    if (!taken) return taken.error();
+    fd = std::move(*taken);
     if (!fd) return std::shared_ptr<Marker>();
   } else if (!try_lock(fd.get())) {
     // Another consumer is inspecting the new marker; retry at the next poll.
