@@ -31,8 +31,12 @@ using outbox::OutboxServices;
 using outbox::RelayModes;
 
 outbox::KnownOutbox known_outbox(const OutboxOptions& options) {
-  return {options.uri.substr(options.uri.find(':') + 1), outbox::shape_of(options),
-          options.foreign ? options.foreign->event.trace : std::nullopt};
+  return {options.uri.substr(options.uri.find(':') + 1),
+          outbox::shape_of(options),
+          options.foreign ? options.foreign->event.trace : std::nullopt,
+          {},
+          options.cdc.slot,
+          options.cdc.publication};
 }
 
 class OutboxEndpoint final : public Endpoint,

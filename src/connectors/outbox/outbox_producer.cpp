@@ -77,8 +77,13 @@ class OutboxProducer final : public Producer {
     std::string& slot = options_.cdc.slot;
     Result<void> ready = co_await prepare_cdc(database_, options_.table, options_.cdc.publication,
                                               &slot, options_.create_table);
-    if (ready) ready = co_await require_slot(database_, slot);
-    co_return ready;
+    if (!ready) co_return ready;
+    const Result<std::optional<SlotState>> found = co_await slot_state(database_, slot);
+    if (found && !*found)
+      services_.log.info(options_.uri,
+                         "creates replication slot " + slot +
+                             ", which waits for the open write transactions of the server");
+    co_return co_await require_slot(database_, slot);
   }
 
   async<> insert(Batch& batch, size_t first, size_t end, Scope& scope) {

@@ -156,6 +156,7 @@ class SlotReader {
   // Of a snapshot: transactions below xmin had ended, and none from xmax on had begun.
   void batch_read(uint64_t xmin, uint64_t xmax);
   void poll_ended() { poll_runs_ = false; }
+  bool awaits_transactions() const { return stream_.begun_before && !stream_.covered; }
   // While covering. True if the stream is read from now on.
   bool switch_over(bool in_batch);
   void publication_changed() { term_.omits_rows = true; }

@@ -26,6 +26,7 @@ struct WorkTable {
   std::optional<milliseconds> retention{};
   sql::Database* tenant_leases = nullptr;  // of the relay, if the table is a tenant's
   std::function<async<Result<void>>(work::Counts&)> add_counts{};  // see KnownOutbox
+  std::string slot{}, publication{};                               // the same
 };
 
 // Follows the table in the name of those leases.
@@ -97,6 +98,7 @@ class OutboxWork final : public work::StoredWork {
   async<Result<Stretch>> walk(WorkLane lane, work::Query query, Stretch stretch);
   async<Result<Stretch>> walk_all(std::vector<WorkLane> lanes, work::Query query, Stretch start);
   async<Result<work::Counts>> count_lane(WorkLane lane);
+  async<> add_unread_slot(work::Counts& out);
 
   // work_orders.cpp: changes.
   struct Outcome {

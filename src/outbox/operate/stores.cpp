@@ -125,6 +125,8 @@ async<Result<Stores>> stores_of(sql::Database& database, Clock& clock, Outbox ou
   if (!outbox.reader("")) main.target.clear();
   main.sends = outbox.sends;
   main.add_counts = outbox.known.add_counts;
+  main.slot = outbox.known.slot;
+  main.publication = outbox.known.publication;
   std::vector<WorkTable> tables{main};
   for (const std::string& name : main.subscribers) {
     tables.push_back({own_shape(subscriber_table(table, name)), main.name + "." + name, true});

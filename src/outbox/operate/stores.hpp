@@ -30,6 +30,7 @@ struct KnownOutbox {
   std::optional<size_t> trace_column{};  // an index in TableShape::extras
   // For a table that holds the failed rows of another log.
   std::function<async<Result<void>>(work::Counts&)> add_counts{};
+  std::string slot{}, publication{};  // of CDC mode; empty: the default names
 };
 
 // What the route that reads an outbox or a subscriber's table adds to that.

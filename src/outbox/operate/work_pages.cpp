@@ -5,9 +5,11 @@
 
 #include "drom/base/json.hpp"
 #include "outbox/operate/outbox_work.hpp"
+#include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/message.hpp"
+#include "outbox/table/unread_slot.hpp"
 #include "sql/column.hpp"
 
 namespace drom::outbox {
@@ -394,6 +396,29 @@ async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
   co_return out;
 }
 
+// What cannot be read is not claimed.
+async<> OutboxWork::add_unread_slot(work::Counts& out) {
+  const Result<List> facts = co_await read_cdc_server(database_);
+  if (!facts) co_return;
+  const std::string& table = shape_.table;
+  const UnreadSlot slot{table, table_.slot.empty() ? default_slot(*facts, table) : table_.slot,
+                        table_.publication.empty() ? publication_name(table) : table_.publication};
+  const Result<std::optional<SlotState>> state = co_await slot_state(database_, slot.slot);
+  if (!state || !*state || (*state)->foreign || (*state)->streamed) co_return;
+  const Result<SlotPeek> found = co_await peek_slot(database_, slot);
+  const Result<bool> runs = co_await relay_runs(true);
+  const bool no_relay = runs && !*runs;
+  out.note = "no stream reads replication slot " + slot.slot + ", which retains " +
+             std::to_string((*state)->lag >> 20) + " MiB of WAL";
+  if (found && found->has_events) {
+    out.trouble = (no_relay ? "no relay holds a lease" : "its relay has no replication stream") +
+                  (", and tableless events wait in replication slot " + slot.slot);
+  } else if (!found || found->more) {
+    out.note += " and can hold tableless events";
+    if (found && no_relay) out.trouble = "no relay holds a lease";
+  }
+}
+
 async<Result<work::Counts>> OutboxWork::count() {
   std::vector<WorkLane> lanes = lanes_for(std::nullopt, true);
   if (shape_.foreign() && !shape_.by_name())
@@ -416,6 +441,7 @@ async<Result<work::Counts>> OutboxWork::count() {
     const Result<bool> runs = co_await relay_runs(lane.in_log);
     if (runs && !*runs) out.trouble = "no relay holds a lease";
   }
+  if (table_.logged && !table_.is_queue) co_await add_unread_slot(out);
   Result<void> added;
   if (table_.add_counts) added = co_await table_.add_counts(out);
   if (!added) co_return added.error();

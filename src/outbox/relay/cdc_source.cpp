@@ -12,6 +12,7 @@
 #include "machines/backoff.hpp"
 #include "outbox/relay/cdc_rows.hpp"
 #include "outbox/relay/log_tables.hpp"
+#include "outbox/relay/slot_watch.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "rt/failpoint.hpp"
@@ -113,11 +114,7 @@ class CdcSource final : public LogSource {
     stats.streaming = streams();
     stats.slot_lag = slot_lag_;
   }
-  // Without the stream, nothing tells whether tableless events wait. A relay that has never
-  // streamed from this server, as behind a pooler, works by polling.
-  DueWork due_work() const override {
-    return stream_ || tables_.mark().place.lsn == 0 ? DueWork() : unread_;
-  }
+  DueWork due_work() const override { return watch_.due_work(slot_name(), stream_ != nullptr); }
 
  private:
   // The last thing that the log has said of how rows are read.
@@ -131,7 +128,7 @@ class CdcSource final : public LogSource {
     stream_.reset();
     rows_.reset();
     slot_.begin(clock_.steady());
-    unread_ = {};
+    watch_.reset();
     logged_ = Logged::stream;
     place_ = tables_.mark().place;
   }
@@ -154,10 +151,7 @@ class CdcSource final : public LogSource {
     stream_.reset();
     rows_.reset();
     beat_snapshot_.reset();
-    unread_.failing_since = std::min(unread_.failing_since, clock_.steady());
-    unread_.last_error =
-        slot_name() +
-        " is not read, so it can retain the log and tableless events: " + error.message();
+    watch_.stream_failed(error, clock_.steady());
     log_polling(error.message());
   }
 
@@ -181,8 +175,12 @@ class CdcSource final : public LogSource {
 
   async<> connect() {
     const SteadyTime now = clock_.steady();
+    // A slot that has moved past a position in a checkpoint would look as if events were lost.
+    const SteadyTime sweep_at = slot_.polls() && place_.lsn == 0 ? watch_.sweep_at() : kNotWaiting;
     if (now < slot_.look_at()) {
-      co_await alarm_->wait(std::chrono::ceil<milliseconds>(slot_.look_at() - now));
+      if (now >= sweep_at) co_return co_await sweep();
+      co_await alarm_->wait(
+          std::chrono::ceil<milliseconds>(std::min(slot_.look_at(), sweep_at) - now));
       co_return;
     }
     const Result<SlotFacts> facts = co_await read_facts();
@@ -190,6 +188,14 @@ class CdcSource final : public LogSource {
     const Result<void> done =
         co_await carry_out(slot_.plan(*facts), facts->slot.value_or(SlotState()));
     if (!done) broken(done.error());
+  }
+
+  async<> sweep() {
+    const SteadyTime began = clock_.steady();
+    UnreadSlot slot{options_.table, cdc_.slot, cdc_.publication};
+    Result<SlotPeek> found = co_await sweep_slot(database_, std::move(slot), watch_.short_parts());
+    const SteadyTime now = clock_.steady();
+    watch_.swept(std::move(found), now - began, cdc_.heartbeat, now);
   }
 
   // LogTables has already discarded a checkpoint of another history.
@@ -221,12 +227,21 @@ class CdcSource final : public LogSource {
       co_return done ? slot_in_use(cdc_.slot, slot) : done.error();
     log_plan(plan, slot);
     if (plan.action == Action::look_again) co_return done;
+    if (plan.action != Action::open && watch_.slot_missing(clock_.steady()))
+      log_.error(
+          options_.uri,
+          slot_name() +
+              " was dropped or invalidated: any tableless events that waited in it are lost");
     if (plan.action == Action::replace)
       done = co_await drop_slot(database_, tables_.guard(), cdc_.slot);
     if (done && (plan.action != Action::open || plan.gap == SlotGap::publication))
       done = co_await publish();
     if (!done) co_return done;
-    if (plan.action != Action::open) co_return co_await create_slot(database_, cdc_.slot);
+    if (plan.action != Action::open) {
+      done = co_await create_slot(database_, cdc_.slot);
+      if (done) watch_.slot_created();
+      co_return done;
+    }
     co_return co_await open_stream(database_, slot_, cdc_.slot, cdc_.publication,
                                    sql::WalContent::inserts, stream_);
   }
@@ -263,7 +278,9 @@ class CdcSource final : public LogSource {
 
   // Switches from polling to the stream once all rows that the stream misses have been read.
   async<> switch_over() {
-    if (!slot_.switch_over(tables_.in_batch())) {
+    const bool switches = slot_.switch_over(tables_.in_batch());
+    watch_.stream_open(slot_.awaits_transactions() && !tables_.in_batch(), clock_.steady());
+    if (!switches) {
       log_polling("a backlog was being read");
       co_await rest(kCatchUp);
       co_return;
@@ -348,7 +365,7 @@ class CdcSource final : public LogSource {
 
   void came_back(sql::Lsn lsn) {
     beat_lsn_ = lsn;
-    unread_ = {};
+    watch_.reset();
     slot_.reached(lsn, 0);
     if (!beat_snapshot_) return;  // the statement has not answered yet
     tables_.synchronized({epoch_, lsn}, std::move(*beat_snapshot_));
@@ -400,7 +417,7 @@ class CdcSource final : public LogSource {
   sql::Lsn beat_lsn_ = 0;                     // where the last one came back
   bool told_of_untransacted_ = false;
   std::optional<int64_t> slot_lag_;
-  DueWork unread_;  // failures of the stream since its last heartbeat
+  SlotWatch watch_;
 };
 
 }  // namespace

@@ -203,8 +203,11 @@ async<Result<void>> create_slot(sql::Database& database, std::string slot, bool 
   std::string text = "SELECT pg_create_logical_replication_slot($1::name, 'pgoutput'";
   text += fails_over ? ", failover => true)::text" : ")::text";
   Result<sql::Rows> made = co_await database.execute(std::move(text), std::move(params));
-  if (!made) co_return std::move(made.error());
-  co_return Result<void>();
+  if (made) co_return Result<void>();
+  if (made.error().type == "57014")  // query_canceled
+    made.error().hint =
+        "a new replication slot waits for the open write transactions of the server, which pg_stat_activity lists";
+  co_return std::move(made.error());
 }
 
 async<Result<void>> require_slot(sql::Database& database, std::string slot) {

@@ -1,5 +1,7 @@
-"""A tableless event is delivered, refused, or reported as stalled. Argument: the program `drom`."""
+"""A tableless event is delivered, refused, or reported as stalled. Arguments: the program `drom`, and tests."""
 import os
+import re
+import subprocess
 import sys
 import unittest
 import urllib.error
@@ -9,10 +11,12 @@ import uuid
 from durable_nodes import Cluster, available
 from ports import free_port
 from rig import until
+from stalls import Status
 from topology import Engine
 
 WRITER = '\n- from: { uri: "platform-http:/in", steps: [to: "outbox:o?mode=cdc&tableless=true"] }'
 RELAY = '\n- route: { id: relay, from: { uri: "outbox:o?mode=cdc&slot=%s", steps: [log: "got ${body}"] } }'
+BOTH = WRITER + RELAY.replace("slot=%s", "heartbeat=1s")
 SLOTS = "FROM pg_replication_slots WHERE database = current_database()"
 
 
@@ -30,8 +34,9 @@ class Tableless(unittest.TestCase):
     def end_streams(self):
         until(lambda: not self.sql(f"SELECT pg_terminate_backend(active_pid) {SLOTS} AND active"), "the slots are free")
 
-    def start(self, routes):
-        bean = f'- beans: [{{ name: db, type: drom.postgres, properties: {{ url: "{self.cluster.url} user={self.name}" }} }}]'
+    def start(self, routes, pooled=False):
+        login = os.environ["DROM_TEST_POSTGRES_POOLER"].replace("dbname=postgres", "") if pooled else f"user={self.name}"
+        bean = f'- beans: [{{ name: db, type: drom.postgres, properties: {{ url: "{self.cluster.url} {login}" }} }}]'
         engine = Engine(self.cluster.folder, "tableless", bean + routes, f"-Ddrom.http.port={self.port}", "-Ddrom.stallAfter=1s")
         self.addCleanup(engine.kill)
         until(engine.start().ready, "the start")
@@ -40,6 +45,74 @@ class Tableless(unittest.TestCase):
     def send(self, text):
         request = urllib.request.Request(f"http://127.0.0.1:{self.port}/in", text.encode(), {"Content-Type": "text/plain"})
         urllib.request.urlopen(request, timeout=60).close()
+
+    def await_stall(self, engine, value):
+        until(lambda: f'drom_stalled{{route="relay"}} {value}' in engine.page("/metrics")[1], f"drom_stalled {value}")
+
+    def await_sweep(self):
+        [[end]] = self.sql("SELECT pg_current_wal_insert_lsn()")
+        until(lambda: self.cluster.count(SLOTS[5:] + f" AND confirmed_flush_lsn >= '{end}'"), "the slot moves on")
+
+    def start_pooled(self):
+        if "DROM_TEST_POSTGRES_POOLER" not in os.environ or subprocess.run(
+                ["psql", "-Xc", "IDENTIFY_SYSTEM", os.environ["DROM_TEST_POSTGRES_POOLER"] + " replication=database"],
+                capture_output=True, check=False).returncode == 0:
+            self.skipTest("no pooler that refuses replication")
+        return self.start(BOTH, pooled=True)
+
+    def test_behind_a_pooler_only_tableless_events_are_a_stall_and_none_is_passed(self):
+        engine = self.start_pooled()
+        self.sql("INSERT INTO outbox_o_log (payload) VALUES ('row'); SELECT pg_logical_emit_message(true, 'drom.outbox_other', '{}')")
+        self.await_sweep()
+        self.await_stall(engine, 0)
+        self.assertIn("got row", engine.log())
+        self.send("first")
+        Status(engine).await_named("relay", error="tableless events wait")
+        self.send("second")
+        until(lambda: "its relay has no replication stream" in self.cluster.drom("status").stdout, "the status of the database")
+        engine.stop()
+        engine = self.start(BOTH)
+        until(lambda: "got second" in engine.log(), "the events")
+        self.await_stall(engine, 0)
+        self.assertEqual(re.findall(r"got (\w+)", engine.log()), ["row", "first", "second"])
+        self.assertNotIn("are lost", engine.log())
+
+    def test_behind_a_pooler_a_limited_role_sweeps_its_slot_and_the_loss_of_that_is_logged(self):
+        self.sql("DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET temp_file_limit = 1024', current_database()); END $$")
+        engine = self.start_pooled()
+        self.sql("DO $$ BEGIN FOR i IN 1..200 LOOP INSERT INTO outbox_o_log (payload) "
+                 "SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 1000); COMMIT; END LOOP; END $$")
+        self.await_sweep()
+        self.await_stall(engine, 0)
+        until(lambda: self.sql(f"SELECT pg_drop_replication_slot(slot_name) {SLOTS} AND NOT active"), "the drop")
+        until(lambda: "tableless events that waited in it are lost" in engine.log(), "the error")
+
+    def hold_a_transaction(self):
+        holder = self.enterContext(subprocess.Popen(["psql", "-Xq", self.cluster.url], stdin=subprocess.PIPE, text=True))
+        print("BEGIN; CREATE TABLE held ();", file=holder.stdin, flush=True)
+        until(lambda: self.cluster.count("pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL"), "BEGIN")
+        return holder
+
+    def test_a_slot_whose_creation_waits_is_a_stall(self):
+        holder = self.hold_a_transaction()
+        relay = self.start(RELAY % self.name)
+        Status(relay).await_named("relay", error="is not ready")
+        holder.stdin.close()
+        self.await_stall(relay, 0)
+
+    def test_events_that_wait_for_an_open_transaction_or_a_relay_are_reported(self):
+        writer = self.start(WRITER)
+        self.assertEqual(self.cluster.drom("status").returncode, 0)
+        self.send("first")
+        writer.stop()
+        status = self.cluster.drom("status")
+        self.assertEqual((status.returncode, "tableless events wait" in status.stdout), (2, True), status)
+        holder = self.hold_a_transaction()
+        relay = self.start(RELAY % self.sql(f"SELECT slot_name {SLOTS}")[0][0])
+        Status(relay).await_named("relay", error="write transactions")
+        holder.stdin.close()
+        until(lambda: "got first" in relay.log(), "the event")
+        self.await_stall(relay, 0)
 
     def test_a_writer_takes_the_slot_of_its_relay_which_stalls_without_its_stream(self):
         engine = self.start(WRITER + RELAY % self.name)
@@ -50,7 +123,7 @@ class Tableless(unittest.TestCase):
         self.sql(f"ALTER ROLE {self.name} NOSUPERUSER")
         self.end_streams()
         self.send("second")
-        until(lambda: 'drom_stalled{route="relay"} 1' in engine.page("/metrics")[1], "the stall")
+        self.await_stall(engine, 1)
         self.sql(f"ALTER ROLE {self.name} REPLICATION")
         until(lambda: "got second" in engine.log() and 'drom_stalled{route="relay"} 0' in engine.page("/metrics")[1], "its end")
 
@@ -72,4 +145,4 @@ class Tableless(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:], verbosity=2)
