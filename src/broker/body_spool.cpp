@@ -1,13 +1,11 @@
 #include "broker/body_spool.hpp"
 
-#include <fcntl.h>
 #include <sys/mman.h>
 
 #include <cerrno>
 
 #include "broker/subscription.hpp"
-#include "rt/environment.hpp"
-#include "rt/files/posix.hpp"
+#include "rt/files/temporary.hpp"
 
 namespace drom::broker {
 namespace {
@@ -16,12 +14,12 @@ namespace {
 constexpr size_t kSpooledFromBytes = size_t{128} << 10U;
 
 Result<Bytes> mapped_copy(std::string_view content, const std::string& folder) {
-  const file::Fd fd(::open(folder.c_str(), O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600));
-  if (!fd) return file::io_error(errno, "write", folder);
-  if (Result<void> written = file::write_all(fd.get(), content, folder); !written)
+  const Result<file::Fd> fd = file::nameless_file(folder);
+  if (!fd) return fd.error();
+  if (Result<void> written = file::append_nameless(*fd, 0, content, folder); !written)
     return written.error();
   const size_t size = content.size();
-  void* const begin = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, fd.get(), 0);
+  void* const begin = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, fd->get(), 0);
   if (begin == MAP_FAILED) return file::io_error(errno, "map a file in", folder);
   return Bytes(std::shared_ptr<void>(begin, [size](void* at) { ::munmap(at, size); }),
                std::string_view(static_cast<const char*>(begin), size));
@@ -29,7 +27,7 @@ Result<Bytes> mapped_copy(std::string_view content, const std::string& folder) {
 
 }  // namespace
 
-BodySpool::BodySpool() : folder_(environment_variable("TMPDIR").value_or("/tmp")) {}
+BodySpool::BodySpool() : folder_(file::temporary_folder()) {}
 
 Result<void> BodySpool::keep(Value& body) {
   const Bytes* const bytes = body.as_bytes();

@@ -142,6 +142,40 @@ class Local(Stalls):
         self.send("fit-1")
         self.stalls_until(lambda: database.execute("DROP TRIGGER shut"), "books are closed")
 
+    def test_rows_that_a_mark_does_not_reach(self):
+        self.start("sql", "&maxMessagesPerPoll=1")
+        database = sqlite3.connect(f"{self.folder}/state.db", timeout=60, isolation_level=None)
+        self.addCleanup(database.close)
+        database.execute("CREATE TRIGGER shut BEFORE UPDATE ON work BEGIN SELECT raise(IGNORE); END")
+        self.send("fit-1")
+        until(lambda: "onConsume changes no row" in self.engine.log(), "the warning")
+        self.await_metric(0, "take")
+        self.send("fit-2")
+        self.stalls_until(lambda: database.execute("DROP TRIGGER shut"), "later rows are not read")
+        until(lambda: "fit-2" in self.got, "the hidden row")
+
+    def test_only_a_row_that_comes_again_after_a_mark_without_effect_is_a_guess(self):
+        miss = "?onConsume=UPDATE jobs SET done = 1 WHERE id = -:#id"
+        routes = {
+            "changing": f'"sql:SELECT id, random() AS r FROM jobs{miss}&delay=20", steps: [ log: got ]',
+            "step": f'"timer:t?period=20", steps: [ poll: {{ uri: "sql:SELECT id FROM jobs{miss}", timeout: 0 }} ]',
+            "removed": f'"sql:SELECT id FROM gone LIMIT 1{miss}&delay=20", steps: [ to: "sql:DELETE FROM gone WHERE id = :#id", log: removed ]',
+            "cleanup": '"sql:SELECT count(*) FROM jobs?delay=20&onConsume=DELETE FROM jobs WHERE done = 1", steps: [ log: got ]',
+        }
+        init = "CREATE TABLE jobs (id, done); INSERT INTO jobs VALUES (1, 0), (2, 0), (3, 0); CREATE TABLE gone AS SELECT * FROM jobs"
+        self.run_routes(f'- beans: [ {{ name: db, type: drom.sqlite, properties: {{ file: "{self.folder}/db", init: "{init}" }} }} ]\n'
+                        + "".join(f"- route: {{ id: {name}, from: {{ uri: {text} }} }}\n" for name, text in routes.items()))
+        until(lambda: self.engine.log().count("] removed") == 3, "the rows that the route removes")
+        counted = re.compile(r'drom_guesses_total{.*route="(\w*)"')
+        until_equal(lambda: sorted(counted.findall(self.engine.page("/metrics")[1])), ["changing", "step"])
+
+    def test_a_file_with_the_marker_that_another_program_has_left(self):
+        self.start("file")
+        (marker := pathlib.Path(self.folder, "in/fit-1.camelLock")).touch()
+        self.send("fit-1")
+        self.stalls_until(marker.unlink, "fit-1.camelLock")
+        until(lambda: self.got == ["fit-1"], "the file")
+
     def test_a_file_that_cannot_be_put_away(self):
         self.run_routes(f'- route: {{ id: take, from: {{ uri: "file:{self.folder}/in?move=done&delay=50", steps: [ log: got ] }} }}')
         (obstacle := pathlib.Path(self.folder, "in/done")).symlink_to("nowhere/x")

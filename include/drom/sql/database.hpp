@@ -21,11 +21,14 @@ namespace drom::sql {
 enum class Dialect : uint8_t { sqlite, postgres, mysql, sqlserver };
 std::string_view to_string(Dialect dialect);
 
+class RowSpool;
+
 struct Rows {
   std::vector<std::string> columns;
   std::vector<List> rows;       // one List per row, in column order
   int64_t affected = 0;         // rows inserted, updated or deleted
   bool has_array_text = false;  // a column is an array of a built-in type, and is read as its text
+  std::shared_ptr<RowSpool> spooled{};  // the rows after `rows`, if Command::spools has left some
 
   // Row `i` as an object column -> value.
   Object object(size_t i) const;
@@ -38,6 +41,8 @@ struct Command {
   // server gives its clients (statements of a route). False: UTC. PostgreSQL sessions always use
   // the server's time zone, and SQLite and SQL Server have only UTC.
   bool server_zone = false;
+  // For the engine's own sources: only the first rows of a large result stay in memory.
+  bool spools = false;
 };
 
 // Errors of all calls: `rejected` = the statement or a constraint fails (type holds the SQLSTATE or

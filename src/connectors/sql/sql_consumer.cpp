@@ -3,14 +3,18 @@
 // A row that failed through an outage of the target stays as it is, for a later poll.
 #include <bit>
 #include <deque>
+#include <numeric>
 
 #include "config/guesses.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
 #include "connectors/sql/sql_guesses.hpp"
+#include "connectors/sql/sql_repeats.hpp"
 #include "model/polled_row.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/source_failures.hpp"
 #include "sql/dialect/syntax.hpp"
+#include "sql/route_call.hpp"
+#include "sql/row_spool.hpp"
 #include "sql/tokens.hpp"
 
 namespace drom::sqlc {
@@ -40,15 +44,35 @@ void add_limit(std::string& text, const sql::Syntax& syntax, size_t rows) {
   if (ordered || !syntax.any_order) text += "\n" + syntax.first_rows(std::to_string(rows));
 }
 
+// The statement has a limit of its own, which is `rows`.
+bool is_limited_to(const SqlText& text, size_t rows) {
+  const std::vector<std::string_view> tokens =
+      sql::sql_tokens(text.fixed, &sql::Syntax::of(text.dialect));
+  for (size_t i = 0; i + 1 < tokens.size(); ++i) {
+    const size_t count = tokens[i + 1] == "(" && i + 2 < tokens.size() ? i + 2 : i + 1;
+    if (sql::is_one_of(tokens[i], "limit top first next") && tokens[count] == std::to_string(rows))
+      return true;
+  }
+  return false;
+}
+
+// Other statements, such as the call of a function, count no rows or mean no particular one.
+bool counts_marked_rows(const SqlText& text) {
+  return !text.parameters.empty() && !sql::only_reads(text.fixed) &&
+         sql::is_one_of(sql::leading_word(text.fixed), "update delete with");
+}
+
 class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueWork {
  public:
-  SqlConsumer(const SqlServices& services, const SqlOptions& options)
+  SqlConsumer(const SqlServices& services, const SqlOptions& options,
+              std::shared_ptr<RepeatWatch> repeats)
       : s_(services),
         options_(options),
         schedule_(options.polling, s_.clock),
-        failures_(s_.clock, s_.rng) {}
+        failures_(s_.clock, s_.rng),
+        repeats_(repeats ? std::move(repeats) : std::make_shared<RepeatWatch>()) {}
 
-  DueWork due_work() const override { return failures_.due_work(); }
+  DueWork due_work() const override { return repeats_->due_work().with(failures_.due_work()); }
   // One at a time: onConsume of a row comes before the next row starts, and may end the batch.
   ConsumerTraits traits() const override { return {.overtakes = true, .reports_reads = true}; }
 
@@ -77,7 +101,12 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
       if (rows_.empty()) co_return schedule_.nothing();  // also signals that the query works
     }
     if (schedule_.stopped()) co_return batch;
-    batch.push_back(next());
+    Result<Value> row = message(rows_.front());
+    if (!row) {
+      drop_rows();
+      co_return schedule_.failed(std::move(row.error()));
+    }
+    batch.push_back(next(std::move(*row)));
     co_return batch;
   }
 
@@ -88,13 +117,13 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
       Result<void> consumed = co_await consume(receipt);
       if (!consumed && out.ok()) out = std::move(consumed);
       if (!out && options_.break_batch) {
-        rows_.clear();
+        drop_rows();
         schedule_.count_failure();
         co_return out;
       }
     }
     if (failures_.held() && !rows_.empty()) {
-      rows_.clear();
+      drop_rows();
       rows_left_ = true;
     }
     if (rows_.empty() && options_.on_batch_complete && !schedule_.stopped() && !rows_left_) {
@@ -107,11 +136,11 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   }
 
   void stop() override {
-    rows_.clear();
+    drop_rows();
     schedule_.stop();
   }
   async<> close() override {
-    rows_.clear();
+    drop_rows();
     co_return;
   }
 
@@ -123,55 +152,85 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     const SqlInput input{nothing, empty, scope, options_.separator};
     Result<sql::Command> command = bind_sql(options_.query, input);
     if (!command) co_return std::move(command.error());
-    // Powers of two give few statements to prepare.
+    // Powers of two give few statements to prepare. One more row shows whether a repeat hides any.
     if (const size_t max = options_.messages_per_poll_max; max > 0 && max < INT32_MAX)
-      add_limit(command->sql, sql::Syntax::of(s_.database.dialect()),
-                max + (failures_.empty() ? 0 : std::bit_ceil(failures_.size())));
+      add_limit(
+          command->sql, sql::Syntax::of(s_.database.dialect()),
+          max + (failures_.empty() && !repeats_->repeats() ? 0 : std::bit_ceil(failures_.size())));
+    command->spools = options_.use_iterator;
     Result<sql::Rows> rows = co_await s_.database.run(std::move(*command));
     if (!rows) co_return std::move(rows.error());
     if (!warned_of_size_) warn_if_large(*rows);
     if (Result<void> allowed = check_columns(*rows, scope, &options_.where); !allowed)
       co_return allowed;
-    size_t count = rows->rows.size();
+    size_t count = sql::row_count(*rows);
     // Rows that wait must not use up the limit.
     const size_t limit =
         options_.messages_per_poll_max > 0 ? options_.messages_per_poll_max : count;
+    found_ = count;
+    found_more_ = count > limit;
     count = std::min(count, limit + (options_.use_iterator ? failures_.size() : 0));
     total_ = index_ = 0;
     if (options_.use_iterator) {
-      for (size_t i = 0; i < count; ++i) rows_.emplace_back(rows->object(i));
+      result_ = std::move(*rows);
+      rows_.resize(count);
+      std::iota(rows_.begin(), rows_.end(), size_t{0});
     } else if (count > 0 || options_.route_empty) {
       List list;
       for (size_t i = 0; i < count; ++i) list.emplace_back(rows->object(i));
-      rows_.emplace_back(std::move(list));
+      list_ = std::move(list);
+      rows_.push_back(0);
     }
     const size_t found = rows_.size();
-    failures_.listed(rows_, id_of);
+    const auto id_at = [this](size_t row) {
+      const Result<Value> read = message(row);
+      return read ? id_of(*read) : 0;  // it fails when its turn comes
+    };
+    failures_.listed(rows_, id_at);
     failures_.end_listing();
-    failures_.arrange(rows_, id_of);
+    failures_.arrange(rows_, id_at);
+    repeats_->poll_begins(!rows_.empty());
     rows_left_ = rows_.size() < found;
     if (options_.use_iterator && rows_.size() > limit) rows_.resize(limit);
     total_ = rows_.size();
     if (count > 0 && total_ > 0) schedule_.found();
+    if (rows_.empty()) drop_rows();
     co_return Result<void>();
   }
 
   void warn_if_large(const sql::Rows& rows) {
-    size_t bytes = 0;
+    size_t bytes = rows.spooled ? rows.spooled->bytes_in_memory() : 0;
     for (const List& row : rows.rows)
       for (const Value& value : row) bytes += sizeof(Value) + value.raw().size();
-    if (bytes < kLargePollBytes || rows.rows.size() == 1) return;
+    if (bytes < kLargePollBytes || sql::row_count(rows) == 1) return;
     warned_of_size_ = true;
-    s_.log.warn(
-        options_.uri,
-        "one poll holds " + std::to_string(rows.rows.size()) + " rows with " +
-            std::to_string(bytes >> 20) +
-            " MiB in memory (limit the rows in the query, or for a plain SELECT with maxMessagesPerPoll)");
+    const std::optional<Error> unwritten = rows.spooled ? rows.spooled->failure() : std::nullopt;
+    const std::string cure =
+        unwritten ? ": " + unwritten->what + " (set TMPDIR to a writable folder with room, or limit"
+                  : " (limit";
+    s_.log.warn(options_.uri,
+                "one poll holds " + std::to_string(sql::row_count(rows)) + " rows with " +
+                    std::to_string(bytes >> 20) + " MiB in memory" + cure +
+                    " the rows in the query, or for a plain SELECT with maxMessagesPerPoll)");
   }
 
-  Exchange next() {
-    current_ = std::move(rows_.front());
+  Result<Value> message(size_t row) const {
+    if (!options_.use_iterator) return list_;
+    Result<Object> found = sql::object_at(result_, row);
+    if (!found) return std::move(found.error());
+    return Value(std::move(*found));
+  }
+
+  void drop_rows() {
+    rows_.clear();
+    result_ = {};
+    list_ = {};
+  }
+
+  Exchange next(Value row) {
+    current_ = std::move(row);
     rows_.pop_front();
+    if (rows_.empty()) drop_rows();
     Exchange exchange;
     exchange.message.body = current_;
     exchange.delivery = 1;
@@ -192,7 +251,9 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     const bool marks = text && (done || (failed && !spared));
     Result<void> out;
     const SteadyTime began = s_.clock.steady();
+    missed_.reset();
     if (marks) out = co_await mark_all(*text, receipt.exchange);
+    if (out && (marks || (done && options_.on_batch_complete))) out = check_repeats(done);
     out ? failures_.unstuck(id) : failures_.stuck(id_of(current_), began, out.error());
     if (done || (marks && out)) {
       failures_.forget(id);
@@ -200,6 +261,24 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
       rows_left_ = true;
     }
     co_return out;
+  }
+
+  Result<void> check_repeats(bool done) {
+    if (!missed_ && !rows_.empty()) return {};
+    const RepeatWatch::Marked row{id_of(current_), missed_};
+    if (rows_.empty()) {
+      // Whether rows lie behind the query's own limit is unknown, so that needs a second sign.
+      const bool hides =
+          found_more_ || ((missed_ || !done) && is_limited_to(options_.query, found_));
+      repeats_->ended_with(row, hides, s_.clock.steady());
+    }
+    if (!missed_ || !repeats_->is_missed_again(row)) return {};
+    return guessed(
+        EvalScope{s_.env, {}, {}}, Guess::no_effect,
+        std::string(done ? "onConsume" : "onConsumeFailed") +
+            " changes no row, and each poll finds that row again",
+        "check its WHERE clause, and that no row-level policy or trigger keeps it from changing the row",
+        options_.where);
   }
 
   // A list has no fields, so a statement that names them runs for each of its rows.
@@ -236,8 +315,12 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     const SqlInput input{row, exchange, scope, options_.separator};
     Result<sql::Command> command = bind_sql(text, input);
     if (!command) co_return std::move(command.error());
+    List params = command->params;
     Result<sql::Rows> rows = co_await s_.database.run(std::move(*command));
     if (!rows) co_return std::move(rows.error());
+    if (rows->affected == 0 && !missed_ && options_.expected_update_count < 0 &&
+        counts_marked_rows(text))
+      missed_ = id_of(Value(std::move(params)));
     co_return rows->affected;
   }
 
@@ -245,18 +328,25 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   SqlOptions options_;
   PollSchedule schedule_;
   SourceFailures failures_;
-  std::deque<Value> rows_;  // rows not yet passed to the route
-  Value current_;           // the row in flight
+  std::shared_ptr<RepeatWatch> repeats_;
+  sql::Rows result_;         // of the last poll, with useIterator
+  Value list_;               // the same, without it
+  std::deque<size_t> rows_;  // numbers of the rows that are not yet passed to the route
+  Value current_;            // the row in flight
   size_t index_ = 0;
   size_t total_ = 0;
+  size_t found_ = 0;               // by the last query
+  bool found_more_ = false;        // than maxMessagesPerPoll
+  std::optional<int64_t> missed_;  // see RepeatWatch::Marked; of the row in flight
   bool warned_of_size_ = false;
   bool rows_left_ = false;  // of this poll; onConsumeBatchComplete could remove them
 };
 
 }  // namespace
 
-std::unique_ptr<Consumer> make_consumer(const SqlServices& services, const SqlOptions& options) {
-  return std::make_unique<SqlConsumer>(services, options);
+std::unique_ptr<Consumer> make_consumer(const SqlServices& services, const SqlOptions& options,
+                                        std::shared_ptr<RepeatWatch> repeats) {
+  return std::make_unique<SqlConsumer>(services, options, std::move(repeats));
 }
 
 }  // namespace drom::sqlc

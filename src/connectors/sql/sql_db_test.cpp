@@ -2,6 +2,9 @@
 #include <fstream>
 
 #include "generated/plugins.hpp"
+#include "machines/due_work.hpp"
+#include "spi/capabilities.hpp"
+#include "sql/row_spool.hpp"
 #include "support/endpoints.hpp"
 #include "support/sql_fixture.hpp"
 
@@ -63,6 +66,15 @@ class SqlComponent : public testing::SqlTest {
     std::vector<Receipt> receipts;
     receipts.push_back(std::move(receipt));
     return harness.run(consumer->settle(std::move(receipts)));
+  }
+  // 12 MB in the ids 4 to 43, of which the last ones are spooled.
+  void add_large_items() {
+    if (mysql()) run("ALTER TABLE items MODIFY name LONGTEXT");
+    for (int64_t id = 4; id <= 43; ++id)
+      run("INSERT INTO items (id, name) VALUES ($1, $2)", {id, large_name(id)});
+  }
+  static std::string large_name(int64_t id) {
+    return std::to_string(id) + std::string(300'000, 'x');
   }
   std::unique_ptr<Endpoint> endpoint;
   std::unique_ptr<Producer> producer;
@@ -330,6 +342,67 @@ TEST_P(SqlComponent, EachRowIsAMessageAndOnConsumeSeesItsFields) {
   EXPECT_TRUE(settle(std::move(last), Outcome::released).ok());
   EXPECT_EQ(number("select seen from items where id = 3"), 10) << "only onConsumeBatchComplete ran";
   EXPECT_EQ(number("select seen from items where id = 1"), 11);
+}
+
+TEST_P(SqlComponent, ALargePollIsOneBatchWithAllItsRows) {
+  add_large_items();
+  open("select id, name from items where id > 3 order by id",
+       {{"onConsume", "delete from items where id = :#id"}, {"delay", "5"}});
+  for (int64_t id = 4; id <= 43; ++id) {
+    Exchange one = poll_one();
+    ASSERT_TRUE(*one.message.body.as_object()->find("NAME") == Value(large_name(id))) << id;
+    EXPECT_EQ(*one.properties.find("CamelBatchSize"), Value(40));
+    EXPECT_EQ(*one.properties.find("CamelBatchComplete"), Value(id == 43));
+    EXPECT_TRUE(settle(std::move(one), id == 42 ? Outcome::released : Outcome::done).ok());
+  }
+  EXPECT_EQ(*poll_one().message.body.as_object()->find("id"), Value(42));
+}
+
+TEST_P(SqlComponent, AnErrorAfterSpooledRowsFailsThePollAndNotTheSession) {
+  add_large_items();
+  const std::string fails =
+      sqlite() ? "abs(-9223372036854775807 - id / 43)" : "9223372036854775765 + id";
+  sql::Command command{"select name, " + fails + " as n from items where id >= $1 order by id",
+                       {0}};
+  command.spools = true;
+  const Result<sql::Rows> failed = harness.run(database->run(command));
+  ASSERT_FALSE(failed.ok());
+  EXPECT_NE(failed.error().kind, ErrorKind::not_connected) << failed.error().message();
+  EXPECT_FALSE(failed.error().type.empty());
+  run("delete from items where id = 43");
+  const Result<sql::Rows> again = harness.run(database->run(command));
+  ASSERT_TRUE(again.ok()) << again.error().message();
+  EXPECT_TRUE(again->spooled);
+  EXPECT_EQ(sql::row_count(*again), 42U);
+}
+
+TEST_P(SqlComponent, APollCanCallAProcedure) {
+  if (!mysql()) return;  // only there, further results follow the rows
+  run("CREATE PROCEDURE due() BEGIN SELECT id FROM items WHERE seen = 0; SELECT 'more'; END");
+  open("call due()", {{"onConsume", "update items set seen = 1 where id = :#id"}, {"delay", "5"}});
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(settle(poll_one(), Outcome::done).ok());
+  run("update items set seen = 0 where id = 2");
+  EXPECT_EQ(*poll_one().message.body.as_object()->find("id"), Value(2));
+}
+
+TEST_P(SqlComponent, AMarkThatLeavesItsRowsIsAStallOnlyIfTheyHideOthers) {
+  const auto stalls = [this](const std::string& query, const char* limit, const char* mark,
+                             int rows) {
+    open(query, {{"onConsume", mark}, {"maxMessagesPerPoll", limit}, {"delay", "1"}});
+    for (int i = 0; i < 3 * rows; ++i) EXPECT_TRUE(settle(poll_one(), Outcome::done).ok());
+    return dynamic_cast<KnowsDueWork&>(*consumer).due_work().unmoved_since != kNotWaiting;
+  };
+  const std::string due = "select id from items where seen = 0 order by id";
+  const char* const other_column = "update items set name = 'x' where id = :#id";
+  const char* const no_row = "update items set seen = 1 where id = :#id + 9";
+  EXPECT_TRUE(stalls(due, "2", other_column, 2));
+  EXPECT_FALSE(stalls(due, "3", other_column, 3));
+  EXPECT_FALSE(stalls(due, "0", no_row, 3));
+  const std::string two =
+      due + (sqlserver() ? " offset 0 rows fetch next 2 rows only" : " limit 2");
+  EXPECT_TRUE(stalls(two, "0", no_row, 2));
+  EXPECT_FALSE(stalls(two, "0", other_column, 2));
+  EXPECT_FALSE(stalls(due, "1", "update items set seen = 1 where id = :#id", 1));
 }
 
 TEST_P(SqlComponent, AFailedOnConsumeMayEndTheBatch) {

@@ -14,6 +14,8 @@
 
 namespace drom::sqlc {
 
+class RepeatWatch;
+
 enum class OutputType : uint8_t { select_list, select_one };
 
 struct SqlOptions {
@@ -51,7 +53,9 @@ std::unique_ptr<Endpoint> make_endpoint(BuildContext& context, sql::Database& da
 void register_jdbc(Registry& registry);
 
 std::unique_ptr<Producer> make_producer(const SqlServices& services, const SqlOptions& options);
-std::unique_ptr<Consumer> make_consumer(const SqlServices& services, const SqlOptions& options);
+// Consumers that each run one poll share `repeats`.
+std::unique_ptr<Consumer> make_consumer(const SqlServices& services, const SqlOptions& options,
+                                        std::shared_ptr<RepeatWatch> repeats = nullptr);
 std::unique_ptr<Consumer> make_poller(const SqlServices& services, const SqlOptions& options);
 
 }  // namespace drom::sqlc

@@ -9,6 +9,7 @@
 #include "expr/doubts.hpp"
 #include "expr/guess.hpp"
 #include "spi/load/call_sites.hpp"
+#include "sql/row_spool.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -185,7 +186,14 @@ Result<void> check_columns(const sql::Rows& rows, const EvalScope& scope, const 
     const auto loses = [&](const List& row) {
       return !row[second].is_null() && !binds_alike(row[first], row[second]);
     };
-    if (first == second || std::ranges::none_of(rows.rows, loses)) continue;
+    if (first == second) continue;
+    bool lost = std::ranges::any_of(rows.rows, loses);
+    for (size_t i = 0; !lost && rows.spooled && i < rows.spooled->size(); ++i) {
+      const Result<List> row = rows.spooled->row(i);
+      if (!row) return row.error();
+      lost = loses(*row);
+    }
+    if (!lost) continue;
     const std::string what = "the columns " + std::to_string(first + 1) + " and " +
                              std::to_string(second + 1) +
                              " have one name and different values, and only the first is kept";

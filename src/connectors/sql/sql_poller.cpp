@@ -3,6 +3,7 @@
 #include <set>
 
 #include "connectors/sql/sql_endpoint.hpp"
+#include "connectors/sql/sql_repeats.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -21,7 +22,7 @@ class SqlPoller final : public Consumer {
     if (!options_.use_iterator && !rows_.empty()) co_return Batch();
     // The query can still return a row that is consumed while it runs.
     const std::set<std::string> taken = rows_;
-    std::unique_ptr<Consumer> reader = make_consumer(services_, options_);
+    std::unique_ptr<Consumer> reader = make_consumer(services_, options_, repeats_);
     const Result<void> opened = co_await reader->open();
     if (!opened) co_return opened.error();
     while (true) {
@@ -64,6 +65,7 @@ class SqlPoller final : public Consumer {
 
   SqlServices services_;
   SqlOptions options_;
+  std::shared_ptr<RepeatWatch> repeats_ = std::make_shared<RepeatWatch>();
   std::map<uint64_t, Held> held_;
   std::set<std::string> rows_;  // held, as JSON
   uint64_t deliveries_ = 0;

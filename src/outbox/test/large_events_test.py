@@ -142,12 +142,24 @@ class LargeEvents(unittest.TestCase):
         self.fill("docs", ", now() + i * interval '1 microsecond'")
         self.drain()
 
-    def test_sql_source(self):
-        self.prepare("postgres", "sql:SELECT * FROM docs ORDER BY id?maxMessagesPerPoll=8&delay=1ms"
-                     "&onConsume=DELETE FROM docs WHERE id = :#id", steps="setBody: { simple: '${body[payload]}' }, ")
-        self.sql("CREATE TABLE docs (k text, payload text, id serial PRIMARY KEY)")
-        self.fill("docs")
+    def query(self, kind, columns, options=""):
+        self.prepare(kind, f"sql:SELECT * FROM docs ORDER BY id?delay=1ms{options}&onConsume=DELETE FROM docs WHERE id = :#id",
+                     steps="setBody: { simple: '${body[payload]}' }, ")
+        self.sql(f"CREATE TABLE docs (k text, {columns} PRIMARY KEY)")
+        self.fill("docs (k, payload)")
         self.drain(ordered=False)
+
+    def test_sql_source(self):
+        self.query("postgres", "payload text, id serial", "&maxMessagesPerPoll=8")
+
+    def test_whole_query_postgres(self):
+        self.query("postgres", "payload text, id serial")
+
+    def test_whole_query_mysql(self):
+        self.query("mysql", "payload longtext, id serial")
+
+    def test_whole_query_sqlite(self):
+        self.query("sqlite", "payload text, id integer")
 
     def capture(self, options=""):
         self.prepare("postgres", f"debezium-postgres:x?tableIncludeList=public.docs&slotName=s{uuid.uuid4().hex}{options}")

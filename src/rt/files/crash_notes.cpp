@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "rt/environment.hpp"
+#include "rt/files/temporary.hpp"
 
 namespace drom::file {
 namespace {
@@ -21,8 +22,7 @@ constexpr int64_t kPairsMax = 1 << 20;
 constexpr std::chrono::hours kNotesLife{24 * 30};
 
 Result<std::string> own_folder(const std::string& given) {
-  const std::string temporary = environment_variable("TMPDIR").value_or("");
-  const std::string base = !given.empty() ? given : !temporary.empty() ? temporary : "/tmp";
+  const std::string base = given.empty() ? temporary_folder() : given;
   const std::string path = base + "/drom-crashes-" + std::to_string(geteuid());
   struct stat info{};
   if ((mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) || lstat(path.c_str(), &info) != 0)

@@ -3,11 +3,14 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <chrono>
 #include <memory>
+
+#include "rt/environment.hpp"
 
 namespace drom::file {
 namespace {
@@ -59,6 +62,25 @@ Result<Fd> create_temporary(const Place& place) {
     ::unlinkat(place.folder.get(), place.base.c_str(), 0);
   }
   return io_error(EBUSY, "write", place.shown);
+}
+
+std::string temporary_folder() {
+  const std::string given = environment_variable("TMPDIR").value_or("");
+  return given.empty() ? "/tmp" : given;
+}
+
+Result<Fd> nameless_file(const std::string& folder) {
+  Fd fd(::open(folder.c_str(), O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600));
+  if (!fd) return io_error(errno, "write", folder);
+  return fd;
+}
+
+Result<void> append_nameless(const Fd& file, uint64_t size, std::string_view data,
+                             std::string_view folder) {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_FSIZE, &limit) == 0 && size + data.size() > limit.rlim_cur)
+    return io_error(EFBIG, "write", folder);
+  return write_all(file.get(), data, folder);
 }
 
 Result<size_t> drop_leftovers(const Directory& directory, WallTime now) {

@@ -10,6 +10,7 @@
 #include "sql/mysql/mysql_error.hpp"
 #include "sql/mysql/mysql_values.hpp"
 #include "sql/route_call.hpp"
+#include "sql/row_spool.hpp"
 #include "sql/tokens.hpp"
 
 namespace drom::sql {
@@ -206,7 +207,7 @@ Result<MysqlConnection::Statement*> MysqlConnection::prepare(const std::string& 
   return &statements_.insert(sql, std::move(statement));
 }
 
-Result<Rows> MysqlConnection::read(Statement& statement) {
+Result<Rows> MysqlConnection::read(Statement& statement, bool spools) {
   MYSQL_STMT* const handle = statement.handle.get();
   Rows out;
   const Metadata metadata(mysql_stmt_result_metadata(handle));
@@ -224,21 +225,24 @@ Result<Rows> MysqlConnection::read(Statement& statement) {
     statement.kept = false;
   }
   if (mysql_stmt_bind_result(handle, columns.binds()) != 0) return failure(handle);
-  if (mysql_stmt_store_result(handle) != 0) {
+  if (!spools && mysql_stmt_store_result(handle) != 0) {
     // The error has ended the rows, but libmariadb would wait for more when it frees them.
     handle->state = MYSQL_STMT_FETCH_DONE;
     return failure(handle);
   }
-  out.rows.reserve(mysql_stmt_num_rows(handle));
+  if (!spools) out.rows.reserve(mysql_stmt_num_rows(handle));
+  RowCollector rows(out, spools);
   while (true) {
     const int code = mysql_stmt_fetch(handle);
     if (code == MYSQL_NO_DATA) break;
-    if (code != 0 && code != MYSQL_DATA_TRUNCATED) return failure(handle);
+    // Only the session has an error that the server sends between rows.
+    if (code != 0 && code != MYSQL_DATA_TRUNCATED)
+      return mysql_errno(handle_.get()) != 0 ? failure() : failure(handle);
     Result<List> row = columns.row(handle);
     if (!row) return row.error();
-    out.rows.push_back(std::move(*row));
+    rows.add(std::move(*row));
   }
-  if (statement.changes) out.affected = static_cast<int64_t>(out.rows.size());
+  if (statement.changes) out.affected = static_cast<int64_t>(row_count(out));
   return out;
 }
 
@@ -277,9 +281,10 @@ Result<Rows> MysqlConnection::run_immediate(const Command& command) {
   if (mysql_real_query(mysql, whole.data(), whole.size()) != 0)
     return is_unpreparable(mysql_errno(mysql)) && command.params.empty() ? run_unprepared(command)
                                                                          : failure();
-  const Metadata result(mysql_store_result(mysql));
-  if (!result && mysql_errno(mysql) != 0) return failure();
-  Rows out = result ? MysqlColumns(result.get(), zone()).text_rows(result.get()) : Rows();
+  const Metadata result(command.spools ? mysql_use_result(mysql) : mysql_store_result(mysql));
+  Rows out =
+      result ? MysqlColumns(result.get(), zone()).text_rows(result.get(), command.spools) : Rows();
+  if (mysql_errno(mysql) != 0) return failure();
   if (!result || changes_rows(command.sql))
     out.affected = static_cast<int64_t>(mysql_affected_rows(mysql));
   while (mysql_more_results(mysql)) {
@@ -289,15 +294,15 @@ Result<Rows> MysqlConnection::run_immediate(const Command& command) {
   return out;
 }
 
-Result<Rows> MysqlConnection::run(Statement& statement, const List& params) {
+Result<Rows> MysqlConnection::run(Statement& statement, const Command& command) {
   MysqlParams bound(zone());
-  if (Result<void> fits = bind(statement.text, params, bound); !fits) return fits.error();
+  if (Result<void> fits = bind(statement.text, command.params, bound); !fits) return fits.error();
   MYSQL_STMT* const handle = statement.handle.get();
   const Finish finish(handle);
   if (bound.bytes() > 0 && mysql_stmt_bind_param(handle, bound.binds()) != 0)
     return failure(handle);
   if (mysql_stmt_execute(handle) != 0) return failure(handle);
-  return read(statement);
+  return read(statement, command.spools);
 }
 
 Result<Rows> MysqlConnection::execute(const Command& command) {
@@ -336,7 +341,7 @@ Result<Rows> MysqlConnection::run_cached(const Command& command) {
     statement = prepare(command.sql);
   }
   if (!statement) return statement.error();
-  Result<Rows> rows = *statement ? run(**statement, command.params) : run_unprepared(command);
+  Result<Rows> rows = *statement ? run(**statement, command) : run_unprepared(command);
   if (stale_ != 0 || uncached_ > 0 || (*statement && !(*statement)->kept))
     statements_.erase(command.sql);
   statements_.trim();

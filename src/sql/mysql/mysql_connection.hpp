@@ -97,8 +97,8 @@ class MysqlConnection final : public BlockingSession {
   Result<void> check_packet(size_t bytes) const;
   // Null: the server can only run it as text.
   Result<Statement*> prepare(const std::string& sql);
-  Result<Rows> run(Statement& statement, const List& params);
-  Result<Rows> read(Statement& statement);
+  Result<Rows> run(Statement& statement, const Command& command);
+  Result<Rows> read(Statement& statement, bool spools);
   // The time zone of the current statement; null: UTC.
   const SessionZone* zone() const { return zone_ == Zone::server && rules_ ? &*rules_ : nullptr; }
   unsigned status() const;

@@ -9,6 +9,7 @@
 #include "base/to_number.hpp"
 #include "base/widened.hpp"
 #include "drom/base/json.hpp"
+#include "sql/row_spool.hpp"
 
 namespace drom::sql {
 namespace {
@@ -343,18 +344,20 @@ void MysqlColumns::parse(Column& column, const std::string& text) {
   }
 }
 
-Rows MysqlColumns::text_rows(MYSQL_RES* result) {
+Rows MysqlColumns::text_rows(MYSQL_RES* result, bool spools) {
   Rows out;
+  RowCollector rows(out, spools);
   out.columns = names_;
   while (MYSQL_ROW texts = mysql_fetch_row(result)) {
     const unsigned long* const lengths = mysql_fetch_lengths(result);
-    List& values = out.rows.emplace_back(columns_.size());
+    List values(columns_.size());
     for (size_t i = 0; i < columns_.size(); ++i) {
       if (!texts[i]) continue;
       std::string text(texts[i], lengths[i]);
       parse(columns_[i], text);
       values[i] = value(columns_[i], std::move(text));
     }
+    rows.add(std::move(values));
   }
   return out;
 }

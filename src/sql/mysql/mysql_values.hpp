@@ -53,7 +53,7 @@ class MysqlColumns {
   // The row that was fetched last.
   Result<List> row(MYSQL_STMT* statement);
   // The same values from a result of the text protocol.
-  Rows text_rows(MYSQL_RES* result);
+  Rows text_rows(MYSQL_RES* result, bool spools);
 
  private:
   enum class Form : uint8_t {

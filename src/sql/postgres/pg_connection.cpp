@@ -15,6 +15,7 @@
 #include "sql/driver_error.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/pg_error.hpp"
+#include "sql/row_spool.hpp"
 
 namespace drom::sql {
 namespace {
@@ -43,31 +44,31 @@ bool is_stale_plan(const PGresult* answer) {
 // libpq flushes after each trip; this lets two share a packet. It fails for a Unix socket.
 void cork(int socket, int on) { setsockopt(socket, IPPROTO_TCP, TCP_CORK, &on, sizeof on); }
 
-Rows to_rows(const PGresult* answer) {
-  Rows out;
+List to_row(const PGresult* answer, int r) {
   const int columns = PQnfields(answer);
-  const int rows = PQntuples(answer);
-  std::vector<Oid> types;
+  List row;
+  row.reserve(static_cast<size_t>(columns));
   for (int c = 0; c < columns; ++c) {
-    out.columns.emplace_back(PQfname(answer, c));
-    types.push_back(PQftype(answer, c));
-    out.has_array_text |= is_array(types.back());
-  }
-  out.rows.reserve(static_cast<size_t>(rows));
-  for (int r = 0; r < rows; ++r) {
-    List row;
-    row.reserve(static_cast<size_t>(columns));
-    for (int c = 0; c < columns; ++c) {
-      if (PQgetisnull(answer, r, c)) {
-        row.emplace_back();
-        continue;
-      }
-      const std::string_view text(PQgetvalue(answer, r, c),
-                                  static_cast<size_t>(PQgetlength(answer, r, c)));
-      row.push_back(decode(text, types[static_cast<size_t>(c)]));
+    if (PQgetisnull(answer, r, c)) {
+      row.emplace_back();
+      continue;
     }
-    out.rows.push_back(std::move(row));
+    const std::string_view text(PQgetvalue(answer, r, c),
+                                static_cast<size_t>(PQgetlength(answer, r, c)));
+    row.push_back(decode(text, PQftype(answer, c)));
   }
+  return row;
+}
+
+// `out` has the rows that came singly before `answer`.
+Rows to_rows(const PGresult* answer, Rows out) {
+  for (int c = 0; c < PQnfields(answer); ++c) {
+    out.columns.emplace_back(PQfname(answer, c));
+    out.has_array_text |= is_array(PQftype(answer, c));
+  }
+  const int rows = PQntuples(answer);
+  out.rows.reserve(static_cast<size_t>(rows));
+  for (int r = 0; r < rows; ++r) out.rows.push_back(to_row(answer, r));
   // The tag counts the rows of a SELECT too; those are no changes.
   const std::string_view tag = PQcmdStatus(const_cast<PGresult*>(answer));
   if (!tag.starts_with("SELECT") && !tag.starts_with("FETCH"))
@@ -191,7 +192,11 @@ async<Result<void>> PgConnection::fill(milliseconds patience) {
 // All answers up to the end of the pipeline.
 async<Result<void>> PgConnection::collect(Answers& answers, milliseconds patience) {
   int silence = 0;
+  RowCollector singles(answers.singles, true);
   while (true) {
+    // libpq takes this only between two statements, and forgets it after the next.
+    if (unread_ == 0 && answers.list.size() == answers.spooled_at)
+      PQsetSingleRowMode(handle_.get());
     if (PQisBusy(handle_.get())) {
       const Result<void> filled = co_await fill(patience);
       if (!filled) co_return filled;
@@ -204,6 +209,10 @@ async<Result<void>> PgConnection::collect(Answers& answers, milliseconds patienc
       continue;
     }
     silence = 0;
+    if (PQresultStatus(answer.get()) == PGRES_SINGLE_TUPLE) {
+      singles.add(to_row(answer.get(), 0));
+      continue;
+    }
     if (PQresultStatus(answer.get()) == PGRES_PIPELINE_SYNC) co_return Result<void>();
     if (has_failed(answer.get()) && PQresultStatus(answer.get()) != PGRES_PIPELINE_ABORTED) {
       Error error = failure(answer.get());
@@ -292,6 +301,8 @@ async<Result<std::vector<Rows>>> PgConnection::run_once(const PgTrip& trip,
   if (heir) cork(PQsocket(handle_.get()), 0);
   if (trip.commit && failpoint("commit.sent")) co_return unknown("commit.sent");
   Answers answers;
+  if (!trip.begin && trip.commands.size() == 1 && trip.commands.front().spools)
+    answers.spooled_at = guard_answers_;
   const Result<void> collected = co_await collect(answers, patience(trip.commands.size()));
   if (trip.commit && failpoint("commit.done")) co_return unknown("commit.done");
   if (!collected) {
@@ -309,7 +320,7 @@ async<Result<std::vector<Rows>>> PgConnection::run_once(const PgTrip& trip,
   co_return rows;
 }
 
-Result<std::vector<Rows>> PgConnection::read(const PgTrip& trip, const Answers& answers) {
+Result<std::vector<Rows>> PgConnection::read(const PgTrip& trip, Answers& answers) {
   const size_t first = guard_answers_ + (trip.begin ? 1 : 0);
   std::vector<Rows> out;
   out.reserve(trip.commands.size());
@@ -336,7 +347,7 @@ Result<std::vector<Rows>> PgConnection::read(const PgTrip& trip, const Answers& 
                       std::to_string(trip.commands.size()) + ")";
       return error;
     }
-    if (statement) out.push_back(to_rows(answer));
+    if (statement) out.push_back(to_rows(answer, std::exchange(answers.singles, {})));
   }
   if (out.size() != trip.commands.size())
     return Error(ErrorKind::bug, "PostgreSQL has sent too few answers");

@@ -131,6 +131,9 @@ class PgConnection {
   };
   struct Answers {
     std::vector<Answer> list;
+    // The place in `list` of the statement whose rows come singly, and those rows.
+    size_t spooled_at = SIZE_MAX;
+    Rows singles;
   };
 
   explicit PgConnection(PgCore& core);
@@ -183,7 +186,7 @@ class PgConnection {
   async<FdWatcher::Event> cancel(FdWatcher::Interest interest);
   void send_cancel();
   milliseconds patience(size_t statements) const;
-  Result<std::vector<Rows>> read(const PgTrip& trip, const Answers& answers);
+  Result<std::vector<Rows>> read(const PgTrip& trip, Answers& answers);
   Error failure(const PGresult* answer);
   Error lost();
 

@@ -10,6 +10,7 @@
 
 #include "drom/base/json.hpp"
 #include "sql/driver_error.hpp"
+#include "sql/row_spool.hpp"
 #include "sql/sqlite/sqlite_clock.hpp"
 #include "sql/sqlite/sqlite_error.hpp"
 #include "sql/sqlite/sqlite_names.hpp"
@@ -330,13 +331,14 @@ Result<void> SqliteConnection::bind(const Statement& statement, const List& para
   return {};
 }
 
-Result<Rows> SqliteConnection::run(Statement& statement, const List& params,
+Result<Rows> SqliteConnection::run(Statement& statement, const Command& command,
                                    const Cancellation* cancellation) {
   if (is_requested(cancellation)) return statement_cancelled();
   sqlite3_stmt* const handle = statement.handle.get();
   const Reset reset(handle);
-  if (Result<void> bound = bind(statement, params); !bound) return bound.error();
+  if (Result<void> bound = bind(statement, command.params); !bound) return bound.error();
   Rows out;
+  RowCollector rows(out, command.spools);
   const auto changes_before = sqlite3_total_changes64(db_.get());
   while (true) {
     cancellation_ = cancellation;
@@ -352,7 +354,7 @@ Result<Rows> SqliteConnection::run(Statement& statement, const List& params,
     List row;
     row.reserve(columns);
     for (size_t c = 0; c < columns; ++c) row.push_back(column_value(handle, static_cast<int>(c)));
-    out.rows.push_back(std::move(row));
+    rows.add(std::move(row));
   }
   // A schema change compiles the statement again, and `SELECT *` can then have other columns.
   const int compilations = sqlite3_stmt_status(handle, SQLITE_STMTSTATUS_REPREPARE, 0);
@@ -371,7 +373,7 @@ Result<Rows> SqliteConnection::execute(const Command& command, const Cancellatio
     return file_replaced(options_.file, "so the transaction was rolled back");
   Result<Statement*> statement = prepare(command.sql);
   if (!statement) return statement.error();
-  Result<Rows> rows = run(**statement, command.params, cancellation);
+  Result<Rows> rows = run(**statement, command, cancellation);
   statements_.trim();
   return rows;
 }
@@ -382,7 +384,7 @@ Result<std::optional<Rows>> SqliteConnection::query(const Command& command,
   Result<Statement*> statement = prepare(command.sql);
   if (!statement) return statement.error();
   if (!sqlite3_stmt_readonly((*statement)->handle.get())) return std::optional<Rows>();
-  Result<Rows> rows = run(**statement, command.params, cancellation);
+  Result<Rows> rows = run(**statement, command, cancellation);
   statements_.trim();
   if (!rows) return rows.error();
   return std::optional<Rows>(std::move(*rows));

@@ -102,7 +102,7 @@ class SqliteConnection {
   SteadyTime limit_;
   Result<Statement*> prepare(const std::string& sql);
   Result<void> bind(const Statement& statement, const List& params);
-  Result<Rows> run(Statement& statement, const List& params, const Cancellation* cancellation);
+  Result<Rows> run(Statement& statement, const Command& command, const Cancellation* cancellation);
   Result<void> run_text(const char* sql);
 
   SqliteOptions options_;

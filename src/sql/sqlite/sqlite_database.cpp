@@ -102,7 +102,8 @@ class SqliteDatabase final : public Driver {
       if (!rows) co_return rows.error();
       if (*rows) co_return std::move(**rows);
     }
-    if (has_company(*core) && is_row_statement(command.sql)) {
+    // The replay of a shared commit could not compare spooled rows.
+    if (has_company(*core) && is_row_statement(command.sql) && !command.spools) {
       std::vector<Command> one(1, command);
       Result<std::vector<Rows>> shared = co_await share(caller, std::move(one), cancellation);
       if (shared) co_return std::move(shared->front());

@@ -22,7 +22,7 @@ constexpr size_t kQuickStatementsMax = 8;
 constexpr size_t kQuickBytesMax = size_t{16} * 1024;
 constexpr milliseconds kQuickTimeMax{2};
 
-size_t footprint(std::span<const Command> commands) {
+size_t bytes_of_commands(std::span<const Command> commands) {
   size_t out = 0;
   for (const Command& command : commands) {
     out += command.sql.size();
@@ -49,7 +49,7 @@ size_t digest_of(const Rows& rows) {
 
 bool can_share(const SqliteUnit& unit, std::span<const Command> commands) {
   return !unit.alone && unit.journal.size() + commands.size() <= kJournalStatementsMax &&
-         unit.bytes + footprint(commands) <= kJournalBytesMax &&
+         unit.bytes + bytes_of_commands(commands) <= kJournalBytesMax &&
          std::ranges::all_of(commands, is_row_statement, &Command::sql);
 }
 
@@ -88,7 +88,7 @@ Result<void> SqliteGroup::control(const char* sql, const Cancellation* cancellat
 
 bool SqliteGroup::is_quick(const SqliteUnit& unit, std::span<const Command> commands) const {
   return connection_.in_transaction() && (applied_ || unit.journal.empty()) &&
-         commands.size() <= kQuickStatementsMax && footprint(commands) <= kQuickBytesMax &&
+         commands.size() <= kQuickStatementsMax && bytes_of_commands(commands) <= kQuickBytesMax &&
          can_share(unit, commands) && std::ranges::all_of(commands, [this](const Command& one) {
            return connection_.has_been_quick(one.sql);
          });
@@ -210,7 +210,7 @@ std::optional<Result<std::vector<Rows>>> SqliteGroup::run(SqliteUnit& unit,
   }
   unit.complete = !unit.alone;
   if (unit.alone) return rows;
-  unit.bytes += footprint(commands);
+  unit.bytes += bytes_of_commands(commands);
   for (size_t i = 0; i < commands.size(); ++i) {
     unit.bytes += tapes[i].size();
     unit.journal.push_back({std::move(commands[i]), std::move(tapes[i]), digest_of((*rows)[i])});

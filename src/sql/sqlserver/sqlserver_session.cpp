@@ -51,7 +51,7 @@ std::vector<Diagnostic> SqlServerSession::read_results(const OdbcHandle& stateme
     SQLSMALLINT columns = 0;
     if (!SQL_SUCCEEDED(SQLNumResultCols(statement.get(), &columns)) || columns == 0) continue;
     Rows one;
-    errors = read_result(statement, columns, one);
+    errors = read_result(statement, columns, spools_, one);
     if (!errors.empty()) return errors;
     if (one.columns[0] == kAffectedColumn && !one.rows.empty()) {
       own_count = integer(one.rows[0][0]);
@@ -165,6 +165,7 @@ Result<Rows> SqlServerSession::execute_as(const Command& command, TextsAs texts,
 }
 
 Result<Rows> SqlServerSession::execute(const Command& command) {
+  spools_ = command.spools;
   const bool narrow = command.server_zone && !options_.unicode;
   const TextsAs texts = narrow ? TextsAs::narrowest : TextsAs::unicode;
   Result<Rows> rows = execute_as(command, texts);

@@ -71,6 +71,7 @@ class SqlServerSession final : public BlockingSession {
   bool known_ = true;     // the last batch has told that depth
   bool begun_ = false;    // by begin()
   bool changed_ = false;  // options of the session
+  bool spools_ = false;   // of the current command
   bool broken_ = false;
   bool moved_ = false;  // to another database
 };

@@ -9,6 +9,7 @@
 #include "base/widened.hpp"
 #include "drom/base/json.hpp"
 #include "sql/driver_error.hpp"
+#include "sql/row_spool.hpp"
 
 namespace drom::sql {
 namespace {
@@ -199,7 +200,8 @@ Result<OdbcParameter> to_parameter(const Value& value, TextsAs texts) {
   return varying(SQL_C_BINARY, SQL_VARBINARY, value.raw());
 }
 
-std::vector<Diagnostic> read_result(const OdbcHandle& statement, SQLSMALLINT columns, Rows& out) {
+std::vector<Diagnostic> read_result(const OdbcHandle& statement, SQLSMALLINT columns, bool spools,
+                                    Rows& out) {
   std::vector<SQLSMALLINT> types(static_cast<size_t>(columns));
   std::u16string name(257, 0);
   for (size_t i = 0; i < types.size(); ++i) {
@@ -211,16 +213,18 @@ std::vector<Diagnostic> read_result(const OdbcHandle& statement, SQLSMALLINT col
     out.columns.push_back(from_utf16(name.substr(0, static_cast<size_t>(size))));
   }
   ColumnReader reader(statement);
+  RowCollector rows(out, spools);
   while (true) {
     const SQLRETURN code = SQLFetch(statement.get());
     std::vector<Diagnostic> errors = errors_of(statement, code);
     if (code == SQL_NO_DATA || !errors.empty()) return errors;
-    List& row = out.rows.emplace_back();
+    List row;
     row.reserve(types.size());
     for (const SQLSMALLINT type : types) {
       row.push_back(reader.read(static_cast<SQLUSMALLINT>(row.size() + 1), type));
       if (!reader.errors.empty()) return reader.errors;
     }
+    rows.add(std::move(row));
   }
 }
 

@@ -29,6 +29,7 @@ enum class TextsAs : uint8_t {
 Result<OdbcParameter> to_parameter(const Value& value, TextsAs texts);
 
 // Reads the current result, which has so many columns, into `out`. Returns the errors, if any.
-std::vector<Diagnostic> read_result(const OdbcHandle& statement, SQLSMALLINT columns, Rows& out);
+std::vector<Diagnostic> read_result(const OdbcHandle& statement, SQLSMALLINT columns, bool spools,
+                                    Rows& out);
 
 }  // namespace drom::sql

@@ -46,6 +46,15 @@ class Mariadb(Case):
         self.assertEqual(*answers, self.cluster.log())
         self.load(6)
 
+    @unittest.skipIf("DROM_PREFIX_MARIADB" in os.environ, "MySQL has no EXECUTE IMMEDIATE")
+    def test_a_large_poll_without_prepared_statements_has_all_rows_or_fails(self):
+        self.set_global("max_prepared_stmt_count", 0)
+        poll = '\n- from: { uri: "sql:SELECT seq, repeat(seq %% 10, 300000) AS t, %s AS n FROM seq_1_to_40", steps: [log: "%s"] }'
+        self.start(STORES + poll % (0, "got ${body[seq]} of ${exchangeProperty.CamelBatchSize}") + poll % ("~0 - 39 + seq", "a part"))
+        self.node.until_match("got 40 of 40")
+        self.node.until_match("out of range")
+        self.assertNotIn("a part", self.cluster.log())
+
 
 if __name__ == "__main__":
     if "DROM_TEST_OWN_SERVER" not in os.environ:

@@ -1,0 +1,80 @@
+#include "sql/row_spool.hpp"
+
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "base/value_wire.hpp"
+#include "rt/files/temporary.hpp"
+
+namespace drom::sql {
+namespace {
+
+constexpr size_t kUnspooledBytes = size_t{8} << 20U;
+constexpr size_t kSpoolWriteBytes = size_t{256} << 10U;
+
+}  // namespace
+
+void RowSpool::add(List row) {
+  append_exact(tail_,
+               Value(std::move(row)));  // a document of a column nests far less than it takes
+  ends_.push_back(written_ + tail_.size());
+  if (tail_.size() >= kSpoolWriteBytes && !failure_) flush();
+}
+
+void RowSpool::flush() {
+  if (!file_) {
+    folder_ = file::temporary_folder();
+    Result<file::Fd> made = file::nameless_file(folder_);
+    if (!made) {
+      failure_ = std::move(made.error());
+      return;
+    }
+    file_ = std::move(*made);
+  }
+  if (Result<void> done = file::append_nameless(file_, written_, tail_, folder_); !done) {
+    failure_ = std::move(done.error());
+    return;
+  }
+  written_ += tail_.size();
+  tail_.clear();
+}
+
+Result<List> RowSpool::row(size_t i) const {
+  const uint64_t begin = i == 0 ? 0 : ends_.at(i - 1);
+  const size_t size = ends_.at(i) - begin;
+  std::string bytes =
+      begin < written_ ? std::string(size, '\0') : tail_.substr(begin - written_, size);
+  if (begin < written_ && ::pread(file_.get(), bytes.data(), size, static_cast<off_t>(begin)) < 0)
+    return file::io_error(errno, "read the rows of a query from", folder_);
+  std::optional<Value> row = read_wire(bytes);
+  if (!row || !row->is_list())
+    return Error(ErrorKind::transient, "a row of the query cannot be read back from its file");
+  return std::move(row->list());
+}
+
+void RowCollector::add_bounded(List row) {
+  if (bytes_ < kUnspooledBytes) {
+    for (const Value& value : row) bytes_ += footprint(value);
+    out_.rows.push_back(std::move(row));
+    return;
+  }
+  if (!out_.spooled) out_.spooled = std::make_shared<RowSpool>();
+  out_.spooled->add(std::move(row));
+}
+
+size_t row_count(const Rows& rows) {
+  return rows.rows.size() + (rows.spooled ? rows.spooled->size() : 0);
+}
+
+Result<Object> object_at(const Rows& rows, size_t i) {
+  if (i < rows.rows.size()) return rows.object(i);
+  Result<List> row = rows.spooled->row(i - rows.rows.size());
+  if (!row) return std::move(row.error());
+  Rows one;
+  one.columns = rows.columns;
+  one.rows.push_back(std::move(*row));
+  return one.object(0);
+}
+
+}  // namespace drom::sql
