@@ -89,8 +89,12 @@ Recovery plan_recovery(const ConsumerOptions& options, bool at_start) {
 // No scan finds the file that a killed process has left in the folder of preMove.
 milliseconds repair_interval(const ConsumerOptions& options) {
   constexpr milliseconds kLocalRepairInterval{10'000};
-  const bool hides_files = options.marks && options.pre_move && options.pre_move->plain();
-  return hides_files && options.server.empty() ? kLocalRepairInterval : options.repair_interval;
+  const std::string aside = plan_recovery(options, false).pre_move;
+  if (!options.server.empty() || !options.marks || aside.empty()) return options.repair_interval;
+  // Handled files in that folder would come back each time.
+  const bool is_shared = options.move.beside() == aside ||
+                         (options.move_failed && options.move_failed->beside() == aside);
+  return is_shared ? options.repair_interval : kLocalRepairInterval;
 }
 
 }  // namespace drom::file

@@ -159,13 +159,13 @@ class Local(Stalls):
         routes = {
             "changing": f'"sql:SELECT id, random() AS r FROM jobs{miss}&delay=20", steps: [ log: got ]',
             "step": f'"timer:t?period=20", steps: [ poll: {{ uri: "sql:SELECT id FROM jobs{miss}", timeout: 0 }} ]',
-            "removed": f'"sql:SELECT id FROM gone LIMIT 1{miss}&delay=20", steps: [ to: "sql:DELETE FROM gone WHERE id = :#id", log: removed ]',
+            "removed": f'"sql:SELECT id FROM gone LIMIT 1{miss}", steps: [ to: "sql:DELETE FROM gone WHERE id = :#id", log: gone ]',
             "cleanup": '"sql:SELECT count(*) FROM jobs?delay=20&onConsume=DELETE FROM jobs WHERE done = 1", steps: [ log: got ]',
         }
         init = "CREATE TABLE jobs (id, done); INSERT INTO jobs VALUES (1, 0), (2, 0), (3, 0); CREATE TABLE gone AS SELECT * FROM jobs"
         self.run_routes(f'- beans: [ {{ name: db, type: drom.sqlite, properties: {{ file: "{self.folder}/db", init: "{init}" }} }} ]\n'
                         + "".join(f"- route: {{ id: {name}, from: {{ uri: {text} }} }}\n" for name, text in routes.items()))
-        until(lambda: self.engine.log().count("] removed") == 3, "the rows that the route removes")
+        until(lambda: self.engine.log().count("] gone") == 3, "the rows that the route removes")
         counted = re.compile(r'drom_guesses_total{.*route="(\w*)"')
         until_equal(lambda: sorted(counted.findall(self.engine.page("/metrics")[1])), ["changing", "step"])
 

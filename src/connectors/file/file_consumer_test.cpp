@@ -324,6 +324,16 @@ TEST_F(FileConsumer, BringsBackWhatAnotherProcessHadMovedAsideWhenItWasKilled) {
   EXPECT_TRUE(exists("of-camel.camelLock"));
 }
 
+TEST_F(FileConsumer, BringsNoHandledFileBackFromTheFolderOfPreMove) {
+  if (over_sftp()) return;
+  put("a.txt");
+  open({{"preMove", "work"}, {"move", "work"}});
+  settle(poll(), Outcome::done);
+  harness.advance(seconds(11));
+  EXPECT_TRUE(poll().empty());
+  EXPECT_EQ(all(), Names{"work/a.txt"});
+}
+
 TEST_F(FileConsumer, LeavesTheMarkersBelowMaxDepth) {
   if (over_sftp()) return;
   put("a/x.camelLock", "");
