@@ -65,7 +65,7 @@ class Tableless(unittest.TestCase):
         self.sql("INSERT INTO outbox_o_log (payload) VALUES ('row'); SELECT pg_logical_emit_message(true, 'drom.outbox_other', '{}')")
         self.await_sweep()
         self.await_stall(engine, 0)
-        self.assertIn("got row", engine.log())
+        until(lambda: "got row" in engine.log(), "the row")
         self.send("first")
         Status(engine).await_named("relay", error="tableless events wait")
         self.send("second")
