@@ -16,8 +16,8 @@ constexpr size_t kSpoolWriteBytes = size_t{256} << 10U;
 }  // namespace
 
 void RowSpool::add(List row) {
-  append_exact(tail_,
-               Value(std::move(row)));  // a document of a column nests far less than it takes
+  // This fails only beyond 1000 levels, and no driver parses a document that deep.
+  append_exact(tail_, Value(std::move(row)));
   ends_.push_back(written_ + tail_.size());
   if (tail_.size() >= kSpoolWriteBytes && !failure_) flush();
 }
@@ -45,8 +45,11 @@ Result<List> RowSpool::row(size_t i) const {
   const size_t size = ends_.at(i) - begin;
   std::string bytes =
       begin < written_ ? std::string(size, '\0') : tail_.substr(begin - written_, size);
-  if (begin < written_ && ::pread(file_.get(), bytes.data(), size, static_cast<off_t>(begin)) < 0)
-    return file::io_error(errno, "read the rows of a query from", folder_);
+  if (begin < written_) {
+    const ssize_t got = ::pread(file_.get(), bytes.data(), size, static_cast<off_t>(begin));
+    if (got != std::ssize(bytes))
+      return file::io_error(got < 0 ? errno : EIO, "read the rows of a query from", folder_);
+  }
   std::optional<Value> row = read_wire(bytes);
   if (!row || !row->is_list())
     return Error(ErrorKind::transient, "a row of the query cannot be read back from its file");

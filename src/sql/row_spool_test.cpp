@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include <cstdlib>
+#include <filesystem>
 
 #include "rt/files/temporary.hpp"
 
@@ -62,6 +63,22 @@ TEST(RowSpool, WithoutAFolderTheRowsStayInMemory) {
   EXPECT_NE(rows.spooled->failure().value_or(Error()).what.find("/no/such/folder"),
             std::string::npos);
   expect_all_rows(rows);
+}
+
+TEST(RowSpool, ARowThatTheFileHasOnlyInPartIsAnError) {
+  RowSpool spool;
+  spool.add({std::string(300'000, 'x')});
+  ASSERT_TRUE(spool.row(0).ok());
+  namespace fs = std::filesystem;
+  int cut = 0;
+  for (const fs::directory_entry& open : fs::directory_iterator("/proc/self/fd")) {
+    std::error_code other;
+    if (fs::hard_link_count(open, other) != 0 || fs::file_size(open, other) / 1000 != 300) continue;
+    fs::resize_file(open, 1000);
+    ++cut;
+  }
+  ASSERT_EQ(cut, 1);
+  EXPECT_FALSE(spool.row(0).ok());
 }
 
 TEST(RowSpool, RowsBeyondTheLimitOfAFileStayInMemory) {

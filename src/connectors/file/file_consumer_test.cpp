@@ -308,7 +308,7 @@ TEST_F(FileConsumer, MovesAsideFirstAndBringsBackAfterAKill) {
 }
 
 TEST_F(FileConsumer, BringsBackWhatAnotherProcessHadMovedAsideWhenItWasKilled) {
-  if (over_sftp()) return;  // its markers end by a lease
+  if (over_sftp()) GTEST_SKIP() << "its markers end by a lease";
   put("a.txt");
   auto other_source = endpoint({{"preMove", ".inprogress"}});
   auto other = other_source->make_consumer().value();
@@ -325,7 +325,7 @@ TEST_F(FileConsumer, BringsBackWhatAnotherProcessHadMovedAsideWhenItWasKilled) {
 }
 
 TEST_F(FileConsumer, BringsNoHandledFileBackFromTheFolderOfPreMove) {
-  if (over_sftp()) return;
+  if (over_sftp()) GTEST_SKIP() << "its markers end by a lease";
   put("a.txt");
   open({{"preMove", "work"}, {"move", "work"}});
   settle(poll(), Outcome::done);
@@ -335,7 +335,7 @@ TEST_F(FileConsumer, BringsNoHandledFileBackFromTheFolderOfPreMove) {
 }
 
 TEST_F(FileConsumer, LeavesTheMarkersBelowMaxDepth) {
-  if (over_sftp()) return;
+  if (over_sftp()) GTEST_SKIP() << "its markers end by a lease";
   put("a/x.camelLock", "");
   put("a/b/x.camelLock", "");
   open({{"recursive", "true"}, {"maxDepth", "2"}});

@@ -377,7 +377,7 @@ TEST_P(SqlComponent, AnErrorAfterSpooledRowsFailsThePollAndNotTheSession) {
 }
 
 TEST_P(SqlComponent, APollCanCallAProcedure) {
-  if (!mysql()) return;  // only there, further results follow the rows
+  if (!mysql()) GTEST_SKIP() << "only there, further results follow the rows";
   run("CREATE PROCEDURE due() BEGIN SELECT id FROM items WHERE seen = 0; SELECT 'more'; END");
   open("call due()", {{"onConsume", "update items set seen = 1 where id = :#id"}, {"delay", "5"}});
   for (int i = 0; i < 3; ++i) EXPECT_TRUE(settle(poll_one(), Outcome::done).ok());

@@ -102,6 +102,7 @@ class Tableless(unittest.TestCase):
 
     def test_events_that_wait_for_an_open_transaction_or_a_relay_are_reported(self):
         writer = self.start(WRITER)
+        self.assertIn("creates replication slot drom_", writer.log())
         self.assertEqual(self.cluster.drom("status").returncode, 0)
         self.send("first")
         writer.stop()
