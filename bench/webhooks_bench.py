@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Webhooks for 10,000 customers on the PostgreSQL of DROM_TEST_POSTGRES. A tenth of the endpoints are dead (they answer 503, or refuse
 the connection), and a hundredth take 10 s. Promises: the healthy ones get half the rate of an outbox that goes through a durable seda to
-one URL; their p99 at a steady rate is at most twice that without the bad ones; a burst of 100,000 events delays other customers by less
-than a second; the process stays below 100 MB; idle endpoints cost nothing."""
+one URL; their p99 at a steady rate is at most twice that without the bad ones; when each endpoint also refuses a tenth of its events,
+the p99 of the other keys at most doubles; a burst of 100,000 events delays other customers by less than a second;
+the process stays below 100 MB; idle endpoints cost nothing."""
 import asyncio
 import contextlib
 import multiprocessing
@@ -52,6 +53,9 @@ class Endpoint(asyncio.Protocol):
             return
         request, self.unread = self.unread, b""
         customer, written = request[request.rindex(b"[") + 1:-1].split(b",")
+        if b"eventType: refused" in request:
+            self.write(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % (400, 422, 500)[int(customer) % 3])
+            return
         if int(customer) % 100 > 10:
             self.arrivals.append((int(customer), float(written), time.time()))
         answer = b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % (503 if request.startswith(b"POST /dead") else 200)
@@ -73,9 +77,10 @@ def sql(statement: str, url: str = URL) -> None:
     subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-d", url], input=statement, text=True, check=True, stdout=subprocess.DEVNULL)
 
 
-def insert(first: int, count: int, customer: str = f"i * 7 % {CUSTOMERS}") -> str:
+def insert(first: int, count: int, customer: str = f"i * 7 % {CUSTOMERS}", refused: str = "false") -> str:
     """A customer's keys repeat."""
-    return ("INSERT INTO outbox_events (key, type, payload, headers) SELECT c || '.' || i % 50000, 'order.created', "
+    return ("INSERT INTO outbox_events (key, type, payload, headers) SELECT c || '.' || i % 50000, "
+            f"CASE WHEN {refused} THEN 'refused' ELSE 'order.created' END, "
             """'[' || c || ',' || extract(epoch FROM clock_timestamp()) || ']', '{"customer": "' || c || '"}' """
             f"FROM generate_series({first}::bigint, {first + count - 1}) AS i, LATERAL (SELECT {customer} AS c) AS t;\n")
 
@@ -126,10 +131,10 @@ class Run(contextlib.ExitStack):
         return int(Path(f"/proc/{self.process.pid}/schedstat").read_text().split()[0]) / 1e9
 
     @contextlib.contextmanager
-    def steady(self, seconds: int) -> Iterator[None]:
+    def steady(self, seconds: int, **columns: str) -> Iterator[None]:
         """Writes STEADY_RATE events a second."""
         step = STEADY_RATE // 100
-        script = "".join(f"SELECT pg_sleep_until(:'zero'::timestamptz + {n} * interval '10 ms');\n" + insert(n * step, step)
+        script = "".join(f"SELECT pg_sleep_until(:'zero'::timestamptz + {n} * interval '10 ms');\n" + insert(n * step, step, **columns)
                          for n in range(seconds * 100))
         self.routes.with_name("writer.sql").write_text("SELECT now() AS zero \\gset\n" + script)
         with subprocess.Popen(["psql", "-Xq", "-d", URL, "-f", self.routes.with_name("writer.sql")], stdout=subprocess.DEVNULL):
@@ -150,12 +155,13 @@ def drain(routes: str) -> tuple[float, float]:
         return (healthy(EVENTS) if routes == WEBHOOKS else EVENTS) / (end - began), run.peak_mb()
 
 
-def p99(troubled: bool) -> float:
+def p99(troubled: bool, share: float = 1, **columns: str) -> float:
+    """`share` of the events for healthy endpoints arrive."""
     with Run(WEBHOOKS, troubled) as run:
         run.start()
         time.sleep(1)
-        with run.steady(STEADY_S):
-            arrivals = run.arrivals(healthy(STEADY_RATE * STEADY_S))
+        with run.steady(STEADY_S, **columns):
+            arrivals = run.arrivals(int(healthy(STEADY_RATE * STEADY_S) * share))
         return statistics.quantiles((arrived - written for _, written, arrived in arrivals), n=100)[98]
 
 
@@ -164,6 +170,16 @@ def p99_ratio() -> float:
     print(f"p99 at {STEADY_RATE:,}/s: all healthy {sound * 1000:.0f} ms, "
           f"beside the others {troubled * 1000:.0f} ms: {troubled / sound:.2f}", flush=True)
     return troubled / sound
+
+
+def refusal_ratio() -> float:
+    """200 customers get 100 events each, and every tenth of each is refused."""
+    customer = "i % 200"
+    sound = p99(True, customer=customer)
+    refusing = p99(True, 0.9, customer=customer, refused="(i / 200 + i % 200) % 10 = 0")
+    print(f"p99 at {STEADY_RATE:,}/s: without refusals {sound * 1000:.0f} ms, "
+          f"beside a tenth that is refused {refusing * 1000:.0f} ms: {refusing / sound:.2f}", flush=True)
+    return refusing / sound
 
 
 def burst() -> tuple[float, float, float]:
@@ -196,7 +212,7 @@ def main() -> int:
         return 0
     (plain, _), (rate, drain_mb) = drain(ONE_URL), drain(WEBHOOKS)
     print(f"backlog: to one URL {plain:,.0f}/s, to the healthy endpoints {rate:,.0f}/s: {rate / plain:.2f}; {drain_mb:.0f} MB", flush=True)
-    slowdown = statistics.median(p99_ratio() for _ in range(3))
+    slowdown = max(statistics.median(ratio() for _ in range(3)) for ratio in (p99_ratio, refusal_ratio))
     longest, burst_rate, burst_mb = burst()
     print(f"burst at {burst_rate:,.0f}/s: the others wait up to {longest * 1000:.0f} ms; {burst_mb:.0f} MB", flush=True)
     (none, none_mb), (many, many_mb) = idle(0), idle(CUSTOMERS)

@@ -1,4 +1,5 @@
 """The customers' page for webhooks, and what the console shows of their endpoints."""
+import json
 import os
 import sys
 from pathlib import Path
@@ -16,7 +17,9 @@ TOKEN = "write+0123456789/abcdef="
 class Webhooks(BrowserCase):
     def setUp(self):
         super().setUp()
-        self.rig, self.port = self.enterContext(Rig(PROGRAM, "sqlite", hooks='retrySchedule: "50ms"')), free_port()
+        self.rig, self.port = self.enterContext(Rig(PROGRAM, "sqlite", hooks='retrySchedule: "50ms", eventTypes: types.json')), free_port()
+        types = {"order.paid": {"description": MARKUP, "example": {"note": MARKUP}}, "order.sent": "The parcel has left the warehouse."}
+        (self.rig.folder / "types.json").write_text(json.dumps(types))
         self.rig.start(**{"drom.management.port": self.port, "drom.management.token": TOKEN})
 
     def look(self, name):
@@ -41,6 +44,7 @@ class Webhooks(BrowserCase):
         self.button("Save").click()
         expect(self.card("Endpoint")).to_contain_text(MARKUP)
         self.button("Send a test").click()
+        self.button("Send", self.dialog).click()
         expect(self.dialog).to_contain_text("<b>thanks</b>")
         self.button("Close").click()
 
@@ -70,6 +74,42 @@ class Webhooks(BrowserCase):
         expect(self.card("Endpoints")).to_contain_text("Add a URL")
         self.page.goto(self.link(validFor="0s"))
         expect(self.page.get_by_role("alert")).to_contain_text("This link has expired")
+
+    def test_a_customer_chooses_types_logs_in_searches_and_meets_a_lock(self):
+        self.page.goto(self.link(returnUrl=self.rig.endpoints.url + "/settings"))
+        self.button("Add an endpoint").click()
+        self.dialog.get_by_label("URL").fill(self.rig.endpoints.url + "/in")
+        self.dialog.get_by_label("order.paid").check()
+        self.dialog.get_by_text("Example").click()
+        self.dialog.get_by_label("Login at your server").select_option("basic")
+        self.dialog.get_by_label("User name", exact=True).fill("me")
+        self.dialog.get_by_label("Password", exact=True).fill("pw")
+        self.look("portal-catalogue")
+        self.button("Save").click()
+        self.button("Change").click()
+        expect(self.dialog.get_by_label("order.paid")).to_be_checked()
+        self.dialog.get_by_label("Further event types").fill("invoice.*")
+        self.button("Save").click()
+        expect(self.dialog.get_by_role("alert")).to_contain_text("there is no event type 'invoice.*'")
+        self.dialog.get_by_label("Further event types").fill("")
+        self.button("Save").click()
+        self.button("Send a test").click()
+        self.dialog.get_by_label("Event").select_option("order.paid")
+        self.button("Send", self.dialog).click()
+        expect(self.dialog).to_contain_text(f"POST {self.rig.endpoints.url}/in")
+        self.button("Close").click()
+        (request,) = self.rig.endpoints.requests["/in"]
+        self.assertEqual((json.loads(request.body), request.headers["Authorization"]), ({"note": MARKUP}, "Basic bWU6cHc="))
+
+        self.rig.insert_events([("acme", f"order-{n}", "order.paid", n) for n in (7, 8)])
+        expect(self.card("Deliveries").get_by_text("delivered")).to_have_count(3)
+        self.page.get_by_label("Search by event").fill("order-7")
+        self.page.get_by_label("Search by event").press("Enter")
+        expect(self.card("Deliveries").get_by_text("delivered")).to_have_count(1)
+        self.rig.sql("UPDATE drom_hooks_endpoints SET state = 'paused', rate_limit = 5, locked = 1")
+        expect(self.button("Resume")).to_be_disabled()
+        self.look("portal-locked")
+        expect(self.page.get_by_role("link", name="Back to the application")).to_have_attribute("href", self.rig.endpoints.url + "/settings")
 
     def test_the_console_shows_failing_endpoints(self):
         self.rig.endpoints.answers["/acme/one"] = 503

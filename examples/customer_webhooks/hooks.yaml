@@ -12,6 +12,8 @@
       type: drom.webhooks
       properties:
         portalUrl: "{{address}}/webhooks"
+        environment: "{{environment}}"  # a copy of the database in another environment sends nothing
+        eventTypes: event-types.json
         outbox: notices
         allowPrivateAddresses: "{{private:false}}"
         encryptionKey: "{{?encryption.key}}"

@@ -2,6 +2,7 @@ routes: hooks.yaml
 properties:
   data: "{{test.dir}}"
   address: https://example.com
+  environment: test
   api.key: only-for-these-tests
   drom.http.host: 127.0.0.1
   drom.http.port: 0

@@ -42,9 +42,10 @@ std::string error_code(const http::Response& response) {
 
 class OAuthProvider final : public Provider {
  public:
-  OAuthProvider(OAuthOptions options, BuildContext& context)
+  OAuthProvider(OAuthOptions options, BuildContext& context,
+                std::shared_ptr<http::HttpClient> client)
       : options_(std::move(options)),
-        client_(http::HttpClient::of(context).shared_from_this()),
+        client_(client ? std::move(client) : http::HttpClient::of(context).shared_from_this()),
         lane_(make_lane(context, options_.assertion_file)) {}
 
   std::string cache_key(const Target& target) const override { return scope_for(target); }
@@ -178,8 +179,9 @@ Result<void> set_token_endpoint(const std::string& url, OAuthOptions& options) {
   return {};
 }
 
-std::shared_ptr<Provider> make_oauth_provider(OAuthOptions options, BuildContext& context) {
-  return std::make_shared<OAuthProvider>(std::move(options), context);
+std::shared_ptr<Provider> make_oauth_provider(OAuthOptions options, BuildContext& context,
+                                              std::shared_ptr<http::HttpClient> client) {
+  return std::make_shared<OAuthProvider>(std::move(options), context, std::move(client));
 }
 
 Login oauth_login(const OAuthOptions& options, BuildContext& context) {

@@ -29,7 +29,9 @@ struct OAuthOptions {
 // Sets target, path and uri from the URL of the token endpoint. Errors: config.
 Result<void> set_token_endpoint(const std::string& url, OAuthOptions& options);
 
-std::shared_ptr<Provider> make_oauth_provider(OAuthOptions options, BuildContext& context);
+// Without `client` it uses that of the engine.
+std::shared_ptr<Provider> make_oauth_provider(OAuthOptions options, BuildContext& context,
+                                              std::shared_ptr<http::HttpClient> client = nullptr);
 
 // For a connector with OAuth options of its own. Equal options share a token.
 Login oauth_login(const OAuthOptions& options, BuildContext& context);

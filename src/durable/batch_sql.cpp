@@ -4,6 +4,9 @@
 #include <bit>
 #include <span>
 
+#include "durable/bucket_owner.hpp"
+#include "sql/driver.hpp"
+
 namespace drom::durable {
 namespace {
 
@@ -49,6 +52,10 @@ std::vector<Table> group_tables() {
 
 async<Result<void>> prepare_groups(sql::Database& database, bool create) {
   return prepare(database, group_tables(), create, "drom groups init");
+}
+
+void use_read_committed(UnitOfWork& unit, sql::Database& database) {
+  if (dynamic_cast<sql::Driver*>(&database)) unit.isolation = Isolation::read_committed;
 }
 
 Trip::Trip(sql::Dialect dialect, In in) : syntax_(&sql::Syntax::of(dialect)) {
@@ -102,6 +109,14 @@ void Trip::add_pairs(const std::string& text, const List& first, const List& pai
     add(sql::fill(text, {{"firsts", firsts}, {"seconds", seconds}, {"cases", cases}}),
         std::move(params));
   }
+}
+
+void Trip::take_turn(const std::string& name) {
+  const int64_t number = stable_hash("turn:" + name);
+  const sql::StoreSql& own = syntax_->stores;
+  if (!own.take_turn) return;
+  add(own.take_turn(),
+      {own.turn_by_number ? Value(number) : Value("turn:" + std::to_string(number))});
 }
 
 async<Result<std::vector<List>>> Trip::read(sql::Database& database) {

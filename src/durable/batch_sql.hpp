@@ -9,6 +9,9 @@ namespace drom::durable {
 std::vector<Table> group_tables();
 async<Result<void>> prepare_groups(sql::Database& database, bool create);
 
+// For a unit of our own. A program's own Database need not have isolation levels.
+void use_read_committed(UnitOfWork& unit, sql::Database& database);
+
 // A statement with a list: `item`, whose parameters are written as ?, is repeated with commas.
 // The list follows `before`, or replaces its {list}.
 struct ListSql {
@@ -30,6 +33,8 @@ class Trip {
   // The same for pairs of values. `text` has the lists {firsts} and {seconds}, or {cases} for
   // "WHEN first THEN second".
   void add_pairs(const std::string& text, const List& first, const List& pairs);
+  // Waits until no other transaction has the turn with this name.
+  void take_turn(const std::string& name);
   // The rows of all statements in a row. Outside of a transaction, so SQLite's writer stays free.
   async<Result<std::vector<List>>> read(sql::Database& database);
 

@@ -69,6 +69,8 @@ struct Settlement {
   std::string error = {};
   bool awaits_destination = false;  // the log has one line for all of these
   List record = {};                 // for QueueOptions::records
+  // Writes more in the transaction that settles, if the queue is a table. It can be repeated.
+  std::function<async<Result<void>>(UnitOfWork&)> with_it = nullptr;
 };
 
 struct Taken {

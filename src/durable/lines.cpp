@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "drom/base/json.hpp"
 #include "machines/bucket_lease.hpp"
 #include "outbox/table/sql.hpp"
 
@@ -25,6 +26,7 @@ constexpr int64_t kRunningBytesMax = 32 * 1024 * 1024;  // beyond it, each gets 
 enum LineColumn : size_t {
   kSeq,
   kBytes,
+  kId,
   kLane = 4,
   kTime = 6,
   kRetries,
@@ -34,8 +36,13 @@ enum LineColumn : size_t {
 };
 
 // An EXISTS could be planned as one pass over all rows that wait.
+constexpr const char* kIsFree =
+    "(SELECT b.seq FROM drom_timer AS b WHERE b.blocks = t.lane AND nullif({b.mark}, '') = {t.mark} "
+    "{ANY ORDER} {LIMIT 1}) IS NULL";
+// 0 for a retry of the same key, or the seq of one whose key is unknown because it has no mark.
 constexpr const char* kBlocker =
-    "(SELECT b.seq FROM drom_timer AS b WHERE b.blocks = t.lane {ANY ORDER} {LIMIT 1})";
+    "(SELECT CASE WHEN {b.mark} = '' THEN b.seq ELSE 0 END FROM drom_timer AS b "
+    "WHERE b.blocks = t.lane AND {b.mark} IN ('', {t.mark}) {ANY ORDER} {LIMIT 1})";
 constexpr const char* kDueRows =
     R"(SELECT t.seq, t.bytes, t.id, t.completed_by, t.lane, t.owner, t.due_at, t.blocks, {blocker},
   (SELECT p.seq FROM drom_timer AS p{by_due} WHERE p.name = $1 AND p.due_at = $5{bigint} + t.size {ANY ORDER} {LIMIT 1}),
@@ -43,14 +50,22 @@ constexpr const char* kDueRows =
 FROM drom_timer AS t{by_due} WHERE t.name = $1 AND t.due_at <= {now} AND {mine}
   AND (t.owner IS NULL OR NOT {running})
 ORDER BY t.due_at, t.seq {LIMIT $4})";
-// With an equality in place of BETWEEN, PostgreSQL could follow the primary key.
+// With an equality in place of BETWEEN, PostgreSQL could follow the primary key. A row without a
+// mark is never left out, as it can be the first of any key.
 constexpr const char* kHeadRows =
-    R"(SELECT t.seq, t.bytes, t.id, t.completed_by, t.lane, t.owner, t.created_at, t.blocks
+    R"(SELECT t.seq, t.bytes, t.id, t.completed_by, t.lane, t.owner, t.created_at, t.blocks, {blocker}
 FROM (SELECT seq, bytes, id, completed_by, lane, owner, created_at, blocks, due_at FROM drom_timer{by_due}
       WHERE name = $1 AND due_at BETWEEN $2 AND $2 ORDER BY due_at, seq {LIMIT $5}) AS t
-WHERE NOT {busy} AND (t.blocks IS NOT NULL OR {blocker} IS NULL)
+WHERE NOT {busy} AND (t.blocks IS NOT NULL OR {free})
 ORDER BY t.due_at, t.seq {LIMIT $4})";
+constexpr const char* kHeadOfNewest =
+    R"(SELECT t.seq, t.bytes, t.id, t.completed_by, t.lane, t.owner, t.created_at, t.blocks, {blocker}
+FROM drom_timer AS t{by_due} WHERE t.name = $1 AND t.due_at BETWEEN $2 AND $2 AND {t.mark} IN ('',
+  (SELECT {t.mark} FROM drom_timer AS t{by_due} WHERE t.name = $1 AND t.due_at BETWEEN $2 AND $2
+   AND t.blocks IS NULL AND {free} ORDER BY t.due_at DESC, t.seq DESC {LIMIT 1}))
+ORDER BY t.due_at, t.seq {LIMIT 1})";
 
+std::string_view mark_of_row(const List& row) { return mark_in(row[kId].raw()); }
 int64_t line_of_row(const List& row) { return line_of_lane(integer(row[kLane])); }
 
 }  // namespace
@@ -60,11 +75,15 @@ int64_t lane_in_line(int64_t line, int64_t hash_of_key) {
   return (line << kLaneBits) + bits - bits % kLeaseBuckets + line % kLeaseBuckets;
 }
 
-sql::Command end_waits(const sql::Syntax& syntax, const std::string& queue, int64_t line) {
+sql::Command end_waits(const sql::Syntax& syntax, const std::string& queue, int64_t line,
+                       Waits which) {
+  const std::string but =
+      which == Waits::all ? "" : " AND last_error NOT LIKE '" + std::string(kRefused) + "%'";
   return {statement(
               syntax,
               "UPDATE drom_timer{by_blocks} SET due_at = {now} WHERE blocks >= $2 AND blocks < $3 "
-              "AND coalesce(name, '') = $1 AND owner IS NULL AND due_at + 0 BETWEEN {now} AND $4",
+              "AND coalesce(name, '') = $1 AND owner IS NULL AND due_at + 0 BETWEEN {now} AND $4" +
+                  but,
               {{"by_blocks", syntax.force_index("drom_timer_blocks")}}),
           {queue, line << kLaneBits, (line + 1) << kLaneBits, kFirstLineAt}};
 }
@@ -89,13 +108,13 @@ struct Lines::Round {
   };
   size_t max = 0;
   std::vector<int64_t> hot_running = {};
-  std::unordered_map<int64_t, std::vector<int64_t>> lanes = {};  // the busy ones of each line
+  std::unordered_map<int64_t, List> busy = {};  // the marks in flight of each line
   int64_t bytes = 0;
   size_t used = 0;  // places
   std::vector<List> due = {};
   bool more_due = false;
   std::vector<Asked> asked = {};
-  std::unordered_map<int64_t, int64_t> first_seq = {};  // of each lane that was seen
+  std::unordered_map<std::string_view, int64_t> first_seq = {};  // of each mark that was seen
   Choice out = {};
 };
 
@@ -107,19 +126,21 @@ Lines::Lines(sql::Database& database, std::string name, size_t places, LineGate&
       gate_(gate),
       clock_(clock) {
   const auto text = [&](const std::string& pattern) {
-    return statement(syntax_, pattern,
-                     {{"blocker", kBlocker},
+    return statement(syntax_, sql::fill(pattern, {{"blocker", kBlocker}, {"free", kIsFree}}),
+                     {{"t.mark", mark_of("t")},
+                      {"b.mark", mark_of("b")},
                       {"timers", syntax_.by_key("drom_timer")},
                       {"by_due", syntax_.force_index("drom_timer_due")},
                       {"mine", syntax_.has_bit("$2{bigint}", "t.bucket")},
                       {"running", outbox::among_ids(syntax_, "t.seq", "$3")},
-                      {"busy", outbox::among_ids(syntax_, "t.lane", "$3")}});
+                      {"busy", syntax_.whole(mark_of("t")) + " IN " + syntax_.in_texts("$3")}});
   };
   next_ = text(
       "SELECT (SELECT due_at FROM drom_timer{by_due} WHERE name = $1 AND due_at > {now} "
       "ORDER BY due_at {LIMIT 1}) - {now}, {now}");
   due_ = text(kDueRows);
   heads_ = text(kHeadRows);
+  newest_ = text(kHeadOfNewest);
   filled_ = text(
       "SELECT due_at, count(*) FROM (SELECT due_at FROM drom_timer{by_due} WHERE name = $1 AND "
       "due_at > $2 ORDER BY due_at {LIMIT $3}) AS t GROUP BY due_at");
@@ -180,8 +201,8 @@ async<Result<void>> Lines::read_due(Round& round) {
 }
 
 size_t Lines::room(const Round& round, int64_t line) {
-  const auto busy = round.lanes.find(line);
-  const size_t running = busy == round.lanes.end() ? 0 : busy->second.size();
+  const auto busy = round.busy.find(line);
+  const size_t running = busy == round.busy.end() ? 0 : busy->second.size();
   const size_t free = places_ - std::min(places_, round.used);
   const size_t share = round.bytes > kRunningBytesMax ? 1 : std::max<size_t>(free / kPlaceShare, 1);
   return std::min(share - std::min(share, running),
@@ -209,14 +230,15 @@ async<Result<void>> Lines::read_heads(Round& round) {
     if (left == 0) break;
     Line& line = lines_[number];
     const size_t rows = std::min(left, room(round, number));
-    line.ask_at = gate_.room(number, 0, false).again;
+    const LineGate::Room offer = gate_.room(number, 0, false);
+    line.ask_at = offer.again;
     if (rows == 0) continue;
     left -= rows;
     const Round::Asked& asked =
         round.asked.emplace_back(Round::Asked{number, 2 * rows, now >= line.deep_at});
-    trip.add(heads_,
-             {name_, kFirstLineAt + number, sql::id_list(syntax_.dialect, round.lanes[number]),
-              static_cast<int64_t>(asked.limit), asked.deep ? INT32_MAX : kShallowRows});
+    if (offer.newest && asked.deep) trip.add(newest_, {name_, kFirstLineAt + number});
+    trip.add(heads_, {name_, kFirstLineAt + number, to_json(Value(round.busy[number])),
+                      static_cast<int64_t>(asked.limit), asked.deep ? INT32_MAX : kShallowRows});
   }
   if (round.asked.empty()) co_return Result<void>();
   const SteadyTime began = clock_.steady();
@@ -232,13 +254,31 @@ async<Result<void>> Lines::read_heads(Round& round) {
   co_return Result<void>();
 }
 
-// A row that waits for a retry is the first of its lane, whatever its seq.
+Unmarked Lines::unmarked(const Round& round) {
+  Unmarked out;
+  const auto add = [&](const List& row) {
+    if (integer(row[kBlocked]) > 0) out.seqs.push_back(row[kBlocked]);
+    if (mark_of_row(row).empty()) out.seqs.push_back(row[kSeq]);
+  };
+  std::ranges::for_each(round.due, add);
+  for (const Round::Asked& asked : round.asked) {
+    const size_t before = out.seqs.size();
+    std::ranges::for_each(asked.rows, add);
+    if (out.seqs.size() > before)
+      out.tails.emplace_back(kFirstLineAt + asked.line, integer(out.seqs.back()));
+  }
+  return out;
+}
+
+// A row that waits for a retry is the first of its key, whatever its seq.
 bool Lines::take(Round& round, const List& row) {
-  const int64_t lane = integer(row[kLane]), line = line_of_lane(lane);
-  std::vector<int64_t>& busy = round.lanes[line];
-  const bool first = !row[kRetries].is_null() || round.first_seq.at(lane) == integer(row[kSeq]);
-  if (!first || std::ranges::count(busy, lane) > 0 || room(round, line) == 0) return false;
-  busy.push_back(lane);
+  const int64_t line = line_of_row(row);
+  const std::string_view mark = mark_of_row(row);
+  List& busy = round.busy[line];
+  const bool first = !row[kRetries].is_null() || round.first_seq.at(mark) == integer(row[kSeq]);
+  if (!first || std::ranges::count(busy, mark, &Value::raw) > 0 || room(round, line) == 0)
+    return false;
+  busy.emplace_back(mark);
   ++round.used;
   round.bytes += integer(row[kBytes]);
   gate_.went(line);
@@ -249,7 +289,7 @@ bool Lines::take(Round& round, const List& row) {
 void Lines::decide(Round& round) {
   const SteadyTime now = clock_.steady();
   const auto see = [&](const List& row) {
-    int64_t& first = round.first_seq.try_emplace(integer(row[kLane]), INT64_MAX).first->second;
+    int64_t& first = round.first_seq.try_emplace(mark_of_row(row), INT64_MAX).first->second;
     first = std::min(first, integer(row[kSeq]));
   };
   std::ranges::for_each(round.due, see);
@@ -258,9 +298,9 @@ void Lines::decide(Round& round) {
   };
   for (const Round::Asked& asked : round.asked) {
     std::ranges::for_each(asked.rows, see);
-    const bool idle = round.lanes[asked.line].empty();
+    const bool idle = round.busy[asked.line].empty();
     for (const List& row : asked.rows) {
-      // An earlier row of its lane, which was given back, can be among the due ones not yet seen.
+      // An earlier row of its key, which was given back, can be among the due ones not yet seen.
       const bool sure = !round.more_due || place_of(row) < place_of(round.due.back());
       if (sure && round.out.rows.size() < round.max) take(round, row);
     }
@@ -299,7 +339,7 @@ async<Result<Lines::Choice>> Lines::choose(size_t max, int64_t bucket_mask,
   Round round{.max = std::min(max, kTakeRowsMax), .used = running.size()};
   for (const Running& one : running) {
     if (!one.in_line) round.hot_running.push_back(one.seq);
-    round.lanes[line_of_lane(one.lane)].push_back(one.lane);
+    round.busy[line_of_lane(one.lane)].emplace_back(one.mark);
     round.bytes += one.bytes;
   }
   settled_.clear();
@@ -308,8 +348,16 @@ async<Result<Lines::Choice>> Lines::choose(size_t max, int64_t bucket_mask,
   if (read) read = co_await read_due(round);
   if (read) read = co_await read_heads(round);
   if (!read) co_return read.error();
-  decide(round);
-  // Their lanes have counted as busy.
+  if (Unmarked old = unmarked(round); !old.seqs.empty()) {
+    moved_ = old.seqs.size();
+    read = co_await add_marks(database_, name_, std::move(old));
+    if (!read) co_return read.error();
+    round.out.next = milliseconds(0);
+    for (const Round::Asked& asked : round.asked) lines_[asked.line] = Line{clock_.steady()};
+  } else {
+    decide(round);
+  }
+  // Their keys have counted as busy.
   for (const int64_t lane : std::exchange(settled_, {})) wake(lane);
   SteadyTime wake_at = discover_at_;
   for (const auto& [number, line] : lines_) wake_at = std::min(wake_at, line.ask_at);

@@ -5,12 +5,14 @@
 //
 // A line is one value of due_at in the far future, so the index on due_at lists its rows in order.
 // The lane of a row begins with the number, which also gives the bucket: one process serves a
-// destination, and its limits need no counter in the database.
+// destination, and its limits need no counter in the database. Rows wait for each other if they
+// also have the same mark (key_marks.hpp).
 #pragma once
 
 #include <map>
 #include <unordered_map>
 
+#include "durable/key_marks.hpp"
 #include "durable/queue_order.hpp"
 
 namespace drom::durable {
@@ -22,8 +24,12 @@ inline constexpr int kLaneBits = 31;
 int64_t lane_in_line(int64_t line, int64_t hash_of_key);
 inline int64_t line_of_lane(int64_t lane) { return lane >> kLaneBits; }
 
+// last_error begins with this if the row has failed by its own fault, and not its destination's.
+inline constexpr std::string_view kRefused = "refused: ";
+enum class Waits : uint8_t { all, unrefused };
 // Makes the rows of a line due that wait for a retry.
-sql::Command end_waits(const sql::Syntax& syntax, const std::string& queue, int64_t line);
+sql::Command end_waits(const sql::Syntax& syntax, const std::string& queue, int64_t line,
+                       Waits which = Waits::all);
 // Counts those, and the rows that stand in the line, up to 10,000.
 sql::Command count_waiting(const sql::Syntax& syntax, const std::string& queue, int64_t line);
 
@@ -32,7 +38,8 @@ class LineGate {
  public:
   struct Room {
     size_t rows = 0;
-    SteadyTime again;  // when to ask again, if these are not enough
+    SteadyTime again;     // when to ask again, if these are not enough
+    bool newest = false;  // the key of the newest row that has not failed goes first
   };
   virtual ~LineGate() = default;
   // Comes in each look, before room() for these lines, and after their rows were seen.
@@ -49,6 +56,7 @@ class Lines {
   struct Running {
     int64_t lane = 0, seq = 0, bytes = 0;
     bool in_line = false;
+    std::string mark = {};
   };
   struct Choice {
     std::vector<List> rows;     // to claim: seq, bytes, id, completed_by, lane, owner
@@ -56,7 +64,7 @@ class Lines {
     milliseconds next = milliseconds::max();
     Sighting seen;
   };
-  // At most one row of each lane. The lanes of `running` count as busy during the whole call.
+  // At most one row of each key. The keys of `running` count as busy during the whole call.
   async<Result<Choice>> choose(size_t max, int64_t bucket_mask, std::vector<Running> running);
   // A row of this lane was settled.
   void ended(int64_t lane);
@@ -74,6 +82,7 @@ class Lines {
   async<Result<void>> discover();
   async<Result<void>> read_due(Round& round);
   async<Result<void>> read_heads(Round& round);
+  static Unmarked unmarked(const Round& round);
   size_t room(const Round& round, int64_t line);
   bool take(Round& round, const List& row);
   void decide(Round& round);
@@ -84,7 +93,7 @@ class Lines {
   size_t places_;
   LineGate& gate_;
   Clock& clock_;
-  std::string next_, due_, heads_, filled_;
+  std::string next_, due_, heads_, newest_, filled_;
   ListSql move_;
   std::map<int64_t, Line> lines_;  // those that can have rows
   std::vector<int64_t> settled_;   // lanes, since choose() has begun

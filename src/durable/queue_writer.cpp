@@ -39,8 +39,9 @@ void QueueWriter::insert(std::vector<Row> rows, Trip& trip) const {
       trip.add(
           "UPDATE drom_timer SET timer_key = NULL WHERE timer_key = $1 AND name = $2 AND id = $3",
           {blob(row.timer_key), options_.name, row.sender});
-    int64_t hash = stable_hash(options_.name + '@' + (row.key.empty() ? row.id : row.key));
+    int64_t hash = hash_in_queue(options_.name, row.key, row.id);
     if (row.line > 0) {
+      row.id = marked_id(std::move(row.id), row.line, hash);
       hash = lane_in_line(row.line, hash);
       row.size = row.line;
       row.key = std::move(row.label);

@@ -87,7 +87,7 @@ class SqlUpdate final : public GroupUpdate {
     }
     Trip trip(database_.dialect(),
               unit_ == &own_ ? Trip::In::own_transaction : Trip::In::open_transaction);
-    if (more_keys_) take_turn(trip);
+    if (more_keys_) trip.take_turn(name_[0].to_text());
     const auto first_result = std::ssize(trip.commands);
     trip.add(sql_.lock, name_, std::move(locks));
     trip.add(sql_.read, name_, std::move(wanted));
@@ -133,14 +133,6 @@ class SqlUpdate final : public GroupUpdate {
   }
 
  private:
-  void take_turn(Trip& trip) const {
-    const int64_t number = stable_hash("turn:" + name_[0].to_text());
-    const sql::StoreSql& own = syntax_.stores;
-    if (!own.take_turn) return;
-    trip.add(own.take_turn(),
-             {own.turn_by_number ? Value(number) : Value("turn:" + std::to_string(number))});
-  }
-
   // Returns the pairs of old and new id. Other releases find the members by the id of the delivery.
   List rename_completed(GroupChanges& changes) const {
     List out;

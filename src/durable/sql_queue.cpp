@@ -317,7 +317,8 @@ async<Result<Taken>> QueueReader::find_in_lines(size_t max) {
   std::vector<Lines::Running> running;
   running.reserve(held_.size());
   for (const auto& [id, held] : held_)
-    running.push_back({held.lane, held.seq, held.bytes, held.due_at > kFirstLineAt});
+    running.push_back(
+        {held.lane, held.seq, held.bytes, held.due_at > kFirstLineAt, std::string(mark_in(id))});
   Result<Lines::Choice> chosen = co_await lines_->choose(max, bucket_mask(), std::move(running));
   if (!chosen) co_return chosen.error();
   const Result<bool> moved = co_await order_.restore(std::move(chosen->seen), bucket_mask());
@@ -383,7 +384,7 @@ async<Result<Taken>> QueueReader::claim(Due due, Trip trip) {
     if (const std::pair now(held.server, held.steps_back); std::exchange(timeline_, now) != now)
       drop_held();
     if (!held.group) {
-      delivery.key = std::to_string(held.lane);
+      delivery.key = lines_ ? std::string(mark_in(delivery.id)) : std::to_string(held.lane);
       delivery.messages.emplace_back(row[8].raw());
     }
     if (!held_.emplace(delivery.id, held).second) continue;
@@ -431,7 +432,7 @@ async<Result<void>> QueueReader::settle(std::vector<Settlement> settlements) {
       outcomes.back().end.fate = Fate::released;
   }
   Trip trip(syntax_.dialect);
-  trip.add(options_.records, {}, std::move(records));
+  if (options_.records) trip.add(*options_.records, {}, std::move(records));
   const Result<bool> as_taken = co_await taken_.settle(std::move(outcomes), std::move(trip));
   if (as_taken ? !*as_taken : as_taken.error().kind == ErrorKind::not_connected) drop_held();
   if (!as_taken) co_return as_taken.error();

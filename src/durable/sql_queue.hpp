@@ -26,7 +26,8 @@ struct QueueOptions {
   size_t consumers = 0;
   const char* consumers_option = "concurrentConsumers";
   LineGate* gate = nullptr;  // set if the rows have lines
-  ListSql records = {};      // inserts each Settlement::record, in the transaction that settles
+  const ListSql* records =
+      nullptr;  // inserts each Settlement::record, in the transaction that settles
 };
 // The resource in drom_lease.
 inline std::string queue_resource(const std::string& name) { return "due:" + name; }

@@ -58,9 +58,9 @@ async<Result<void>> prepare(sql::Database& database, std::vector<Table> tables, 
   co_return Result<void>();
 }
 
-void add_tables_check(BuildContext& context, sql::Database& database,
-                      const std::vector<Table>& tables, bool create, const std::string& command,
-                      std::string subject, const Location& where) {
+std::vector<sql::TableNeed> table_needs(const sql::Database& database,
+                                        const std::vector<Table>& tables, bool create,
+                                        const std::string& command) {
   const std::string cure = "set createTable=true, or create it with `" + command + "`";
   std::vector<sql::TableNeed> needs = {sql::lease_need(database)};
   needs[0].creates = create;
@@ -71,7 +71,14 @@ void add_tables_check(BuildContext& context, sql::Database& database,
     for (const std::string& column : table.columns)
       needs.back().columns.push_back(column.substr(0, column.find(' ')));
   }
-  sql::add_table_check(context, database, std::move(subject), where, std::move(needs));
+  return needs;
+}
+
+void add_tables_check(BuildContext& context, sql::Database& database,
+                      const std::vector<Table>& tables, bool create, const std::string& command,
+                      std::string subject, const Location& where) {
+  sql::add_table_check(context, database, std::move(subject), where,
+                       table_needs(database, tables, create, command));
 }
 
 }  // namespace drom::durable

@@ -9,6 +9,9 @@
 namespace drom {
 class BuildContext;
 struct Location;
+namespace sql {
+struct TableNeed;
+}
 }  // namespace drom
 
 namespace drom::durable {
@@ -26,7 +29,10 @@ std::string ddl(const sql::Syntax& syntax, const std::vector<Table>& tables);
 async<Result<void>> prepare(sql::Database& database, std::vector<Table> tables, bool create,
                             std::string command);
 
-// What prepare() needs, for `drom doctor`.
+// What prepare() needs, for `drom doctor`: drom_lease, and then the tables.
+std::vector<sql::TableNeed> table_needs(const sql::Database& database,
+                                        const std::vector<Table>& tables, bool create,
+                                        const std::string& command);
 void add_tables_check(BuildContext& context, sql::Database& database,
                       const std::vector<Table>& tables, bool create, const std::string& command,
                       std::string subject, const Location& where);

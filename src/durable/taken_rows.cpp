@@ -90,6 +90,27 @@ TakenRows::Write TakenRows::keep(const Outcome& one, Trip& trip) const {
   return {begin, trip.commands.size(), {&one}};
 }
 
+async<Result<std::vector<sql::Rows>>> TakenRows::commit(const std::vector<Outcome>& outcomes,
+                                                        Trip trip) {
+  if (std::ranges::none_of(outcomes, [](const Outcome& one) { return one.end.with_it != nullptr; }))
+    co_return co_await database_.execute_all(std::move(trip.commands));
+  UnitOfWork unit;
+  use_read_committed(unit, database_);
+  Exchange member;
+  member.unit = &unit;
+  Result<std::vector<sql::Rows>> done =
+      co_await sql::execute_all(member, database_, std::move(trip.commands));
+  if (!done) co_return done;
+  for (const Outcome& one : outcomes) {
+    if (!one.end.with_it) continue;
+    const Result<void> written = co_await one.end.with_it(unit);
+    if (!written) co_return written.error();
+  }
+  const Result<void> committed = co_await unit.commit();
+  if (!committed) co_return committed.error();
+  co_return done;
+}
+
 async<Result<bool>> TakenRows::settle(std::vector<Outcome> outcomes, Trip trip) {
   std::vector<Write> writes;
   std::map<std::pair<int64_t, bool>, std::vector<const Outcome*>> confirmed;
@@ -101,8 +122,7 @@ async<Result<bool>> TakenRows::settle(std::vector<Outcome> outcomes, Trip trip) 
     }
   }
   for (auto& [kind, rows] : confirmed) writes.push_back(remove(std::move(rows), trip));
-  const Result<std::vector<sql::Rows>> done =
-      co_await database_.execute_all(std::move(trip.commands));
+  const Result<std::vector<sql::Rows>> done = co_await commit(outcomes, std::move(trip));
   if (!done) co_return done.error();
   std::vector<const Outcome*> doubtful;
   int64_t deleted = 0;

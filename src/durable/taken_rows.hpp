@@ -36,6 +36,7 @@ class TakenRows {
   };
   Write remove(std::vector<const Outcome*> outcomes, Trip& trip) const;
   Write keep(const Outcome& one, Trip& trip) const;
+  async<Result<std::vector<sql::Rows>>> commit(const std::vector<Outcome>& outcomes, Trip trip);
   async<Result<bool>> give_back(std::vector<const Outcome*> outcomes, int64_t deleted);
 
   sql::Database& database_;

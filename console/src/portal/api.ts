@@ -1,4 +1,5 @@
 // The operations of src/connectors/webhook/customers/operations.cpp, for the customer of the link.
+import { createContext } from "preact";
 import { useCallback, useEffect, useState } from "preact/hooks";
 
 export interface Endpoint {
@@ -7,7 +8,9 @@ export interface Endpoint {
   description: string;
   eventTypes: string[];
   headers: Record<string, string>;
+  login: Record<string, string>;
   rateLimit: number;
+  locked: boolean;
   state: "active" | "paused" | "disabled";
   failingSince: string | null;
   error: string;
@@ -18,6 +21,7 @@ export interface Attempt {
   id: number;
   eventId: string;
   eventType: string;
+  url: string | null;
   attempt: number;
   outcome: "delivered" | "retrying" | "failed" | "resent" | "test_failed";
   time: string;
@@ -30,8 +34,24 @@ export interface Attempt {
 
 export interface Secret {
   secret: string;
-  oldSecretUntil: string | null;
+  oldSecretsUntil: string[];
 }
+
+export interface EventType {
+  name: string;
+  description: string;
+  example: unknown;
+}
+
+/** What does not change while the page is open. */
+export interface Session {
+  returnUrl: string;
+  idHeader: string;
+  typeHeader: string;
+  catalogue: EventType[];
+}
+export const NO_SESSION: Session = { returnUrl: "", idHeader: "webhook-id", typeHeader: "eventType", catalogue: [] };
+export const SessionContext = createContext(NO_SESSION);
 
 export const pathOf = ({ id }: Pick<Endpoint, "id">) => `/endpoints/${encodeURIComponent(id)}`;
 export const timeOf = (time: string) => new Date(time).toLocaleString();

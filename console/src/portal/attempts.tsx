@@ -1,6 +1,6 @@
 // The log of one endpoint.
-import { useState } from "preact/hooks";
-import { type Attempt, call, timeOf, useRead } from "./api";
+import { useContext, useState } from "preact/hooks";
+import { type Attempt, call, SessionContext, timeOf, useRead } from "./api";
 import { Dialog, Failure } from "./parts";
 
 const PAGE = 50;
@@ -17,6 +17,7 @@ const Outcome = ({ outcome }: Attempt) => <span class={`badge ${OUTCOMES[outcome
 export function AttemptDialog(props: { path: string; id: number; onClose: (news?: string) => void }) {
   const path = `${props.path}/attempts/${props.id}`;
   const { data, failure } = useRead<Attempt>(path);
+  const { idHeader, typeHeader } = useContext(SessionContext);
   const resend = () => call("POST", `${path}/resend`).then(() => props.onClose("The event will be sent again."));
   return (
     <Dialog title="Delivery attempt" onClose={() => props.onClose()} action={["Send again", resend]}>
@@ -29,7 +30,8 @@ export function AttemptDialog(props: { path: string; id: number; onClose: (news?
           <Failure text={data.error} />
           <h3>Request</h3>
           <pre>
-            {`webhook-id: ${data.eventId}\neventType: ${data.eventType}\nContent-Type: ${data.request?.contentType}\n\n`}
+            {data.url && `POST ${data.url}\n`}
+            {`${idHeader}: ${data.eventId}\n${typeHeader}: ${data.eventType}\nContent-Type: ${data.request?.contentType}\n\n`}
             {data.request?.body}
           </pre>
           <h3>Answer</h3>
@@ -43,11 +45,17 @@ export function AttemptDialog(props: { path: string; id: number; onClose: (news?
 export function Attempts({ path, onOpen }: { path: string; onOpen: (id: number) => void }) {
   const [failed, setFailed] = useState(false);
   const [before, setBefore] = useState(0);
+  const [event, setEvent] = useState("");
+  const search = event ? `&event=${encodeURIComponent(event)}` : "";
   const { data, failure } = useRead<Attempt[]>(
-    `${path}/attempts?limit=${PAGE}${failed ? "&outcome=failed" : ""}${before ? `&before=${before}` : ""}`,
+    `${path}/attempts?limit=${PAGE}${search}${failed ? "&outcome=failed" : ""}${before ? `&before=${before}` : ""}`,
   );
   const toggle = () => {
     setFailed(!failed);
+    setBefore(0);
+  };
+  const find = (text: string) => {
+    setEvent(text.trim());
     setBefore(0);
   };
   return (
@@ -58,6 +66,13 @@ export function Attempts({ path, onOpen }: { path: string; onOpen: (id: number) 
           <input type="checkbox" checked={failed} onChange={toggle} /> Only those given up
         </label>
       </header>
+      <input
+        type="search"
+        aria-label="Search by event"
+        placeholder="The whole ID, type or key of an event, then Enter"
+        onChange={(change) => find(change.currentTarget.value)}
+        onInput={(input) => input.currentTarget.value || find("")}
+      />
       <Failure text={failure} />
       {data?.length === 0 && <p class="faint">There are none.</p>}
       <ul>

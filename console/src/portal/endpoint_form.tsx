@@ -1,5 +1,8 @@
 // Adds an endpoint, or changes one.
-import { call, type Endpoint, pathOf } from "./api";
+import { useContext } from "preact/hooks";
+import { call, type Endpoint, pathOf, SessionContext } from "./api";
+import { EventTypes, typesOf } from "./event_types";
+import { LoginFields, loginOf } from "./login_fields";
 import { Dialog } from "./parts";
 
 function fieldsOf(form: FormData) {
@@ -12,9 +15,8 @@ function fieldsOf(form: FormData) {
   return {
     url: text("url"),
     description: text("description"),
-    eventTypes: text("eventTypes")
-      .split(/[\s,]+/)
-      .filter(Boolean),
+    eventTypes: typesOf(form),
+    login: loginOf(form),
     headers: Object.fromEntries(
       text("headers")
         .split(/\s*\n\s*/)
@@ -27,6 +29,7 @@ function fieldsOf(form: FormData) {
 
 export function EndpointForm(props: { endpoint?: Endpoint; onSaved: (saved: Endpoint) => void; onClose: () => void }) {
   const { endpoint } = props;
+  const { catalogue } = useContext(SessionContext);
   const save = async (form: FormData) =>
     props.onSaved(await call(endpoint ? "PATCH" : "POST", endpoint ? pathOf(endpoint) : "/endpoints", fieldsOf(form)));
   const headers = Object.entries(endpoint?.headers ?? {}).map((header) => header.join(": "));
@@ -44,17 +47,21 @@ export function EndpointForm(props: { endpoint?: Endpoint; onSaved: (saved: Endp
         Description
         <input name="description" defaultValue={endpoint?.description} />
       </label>
-      <label>
-        Event types (* stands for any text; empty means all)
-        <input name="eventTypes" placeholder="order.*, invoice.paid" defaultValue={endpoint?.eventTypes.join(", ")} />
-      </label>
+      <EventTypes catalogue={catalogue} chosen={endpoint?.eventTypes ?? []} />
+      <LoginFields login={endpoint?.login ?? {}} />
       <label>
         Further headers, one in each line
         <textarea name="headers" rows={2} placeholder="Name: value" defaultValue={headers.join("\n")} />
       </label>
       <label>
-        Most requests a second (empty means no limit)
-        <input name="rateLimit" type="number" min={0} defaultValue={endpoint?.rateLimit || ""} />
+        Most requests a second ({endpoint?.locked ? "set by the sender" : "empty means no limit"})
+        <input
+          name="rateLimit"
+          type="number"
+          min={0}
+          readOnly={endpoint?.locked}
+          defaultValue={endpoint?.rateLimit || ""}
+        />
       </label>
     </Dialog>
   );

@@ -1,12 +1,23 @@
 // One endpoint: its state, what can be done with it, and its log.
-import { useState } from "preact/hooks";
-import { type Attempt, call, type Endpoint, messageOf, pathOf, type Secret, timeOf, useRead } from "./api";
+import { useContext, useState } from "preact/hooks";
+import {
+  type Attempt,
+  call,
+  type Endpoint,
+  messageOf,
+  pathOf,
+  type Secret,
+  SessionContext,
+  timeOf,
+  useRead,
+} from "./api";
 import { AttemptDialog, Attempts } from "./attempts";
 import { EndpointForm } from "./endpoint_form";
 import { Dialog, Failure, State } from "./parts";
 
 function SecretDialog({ path, onClose }: { path: string; onClose: () => void }) {
   const { data, failure, reload } = useRead<Secret>(`${path}/secret`);
+  const ends = data?.oldSecretsUntil.map(timeOf) ?? [];
   const replace = () => call("POST", `${path}/secret`).then(reload);
   return (
     <Dialog title="Signing secret" onClose={onClose} action={["Replace it", replace]}>
@@ -14,9 +25,9 @@ function SecretDialog({ path, onClose }: { path: string; onClose: () => void }) 
       <pre>{data?.secret}</pre>
       <p>
         A library for Standard Webhooks verifies each request with it.{" "}
-        {data?.oldSecretUntil
-          ? `The secret before it works until ${timeOf(data.oldSecretUntil)}.`
-          : "If you replace it, it still works for 24 hours."}
+        {ends.length === 0 && "If you replace it, it still works for 24 hours."}
+        {ends.length === 1 && `The secret before it works until ${ends[0]}.`}
+        {ends.length > 1 && `The ${ends.length} secrets before it work until ${ends.join("; ")}.`}
       </p>
     </Dialog>
   );
@@ -26,7 +37,7 @@ export function EndpointPage({ id, onBack }: { id: string; onBack: () => void })
   const path = pathOf({ id });
   const { data, failure, reload } = useRead<Endpoint>(path);
   /** A dialog, or the id of an attempt. */
-  const [open, setOpen] = useState<"change" | "secret" | "recover" | "delete" | number>();
+  const [open, setOpen] = useState<"test" | "change" | "secret" | "recover" | "delete" | number>();
   const [news, setNews] = useState("");
   const close = (text = "") => {
     setOpen(undefined);
@@ -34,12 +45,13 @@ export function EndpointPage({ id, onBack }: { id: string; onBack: () => void })
     reload();
   };
   const tell = (error: unknown) => setNews(messageOf(error));
-  const test = () => {
+  const examples = useContext(SessionContext).catalogue.filter((type) => type.example !== null);
+  const test = (form?: FormData) => {
     setNews("Sending a test event…");
-    call<Attempt>("POST", `${path}/test`).then((attempt) => {
+    return call<Attempt>("POST", `${path}/test`, { eventType: form?.get("eventType") || null }).then((attempt) => {
       setNews("");
       setOpen(attempt.id);
-    }, tell);
+    });
   };
   const recover = async (form: FormData) => {
     const since = new Date(String(form.get("since"))).toISOString();
@@ -48,13 +60,14 @@ export function EndpointPage({ id, onBack }: { id: string; onBack: () => void })
   };
   const active = data?.state === "active";
   const buttons = [
-    ["Send a test", test],
+    ["Send a test", () => (examples.length > 0 ? setOpen("test") : test().catch(tell))],
     [active ? "Pause" : "Resume", () => call("POST", `${path}/${active ? "pause" : "resume"}`).then(reload, tell)],
     ["Change", () => setOpen("change")],
     ["Secret", () => setOpen("secret")],
     ["Send failed again", () => setOpen("recover")],
     ["Delete", () => setOpen("delete")],
   ] as const;
+  const barred = !data?.locked ? [] : ["Pause", "Resume", "Delete", !active && "Send a test"];
   return (
     <>
       <button type="button" class="quiet" onClick={onBack}>
@@ -70,12 +83,14 @@ export function EndpointPage({ id, onBack }: { id: string; onBack: () => void })
           {data.description && <p>{data.description}</p>}
           <p class="faint">
             Events: {data.eventTypes.join(", ") || "all"} · Waiting: {data.waiting}
+            {data.rateLimit > 0 && ` · At most ${data.rateLimit} a second`}
             {data.failingSince && ` · Failing since ${timeOf(data.failingSince)}`}
           </p>
+          {data.locked && <p>The sender has locked this endpoint. Ask them to change its state or its rate limit.</p>}
           <Failure text={data.error} />
           <div class="row">
             {buttons.map(([label, act]) => (
-              <button key={label} type="button" onClick={act}>
+              <button key={label} type="button" disabled={barred.includes(label)} onClick={act}>
                 {label}
               </button>
             ))}
@@ -84,6 +99,19 @@ export function EndpointPage({ id, onBack }: { id: string; onBack: () => void })
         </section>
       )}
       {data && <Attempts path={path} onOpen={setOpen} />}
+      {open === "test" && (
+        <Dialog title="Send a test" onClose={() => close()} action={["Send", test]}>
+          <label>
+            Event
+            <select name="eventType">
+              <option value="">endpoint.test</option>
+              {examples.map(({ name }) => (
+                <option key={name}>{name}</option>
+              ))}
+            </select>
+          </label>
+        </Dialog>
+      )}
       {open === "change" && <EndpointForm endpoint={data} onSaved={() => close()} onClose={() => close()} />}
       {open === "secret" && <SecretDialog path={path} onClose={() => close()} />}
       {open === "recover" && (

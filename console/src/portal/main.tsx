@@ -1,7 +1,7 @@
 // The page on which a customer manages its webhook endpoints. It is no part of the operator's console.
 import { render } from "preact";
-import { useState } from "preact/hooks";
-import { type Endpoint, useRead } from "./api";
+import { useEffect, useState } from "preact/hooks";
+import { call, type Endpoint, type EventType, NO_SESSION, type Session, SessionContext, useRead } from "./api";
 import { EndpointForm } from "./endpoint_form";
 import { EndpointPage } from "./endpoint_page";
 import { Failure, State } from "./parts";
@@ -42,7 +42,22 @@ function Endpoints({ onOpen }: { onOpen: (id: string) => void }) {
 
 function Portal() {
   const [id, setId] = useState("");
-  return <main>{id ? <EndpointPage id={id} onBack={() => setId("")} /> : <Endpoints onOpen={setId} />}</main>;
+  const [session, setSession] = useState(NO_SESSION);
+  useEffect(() => {
+    // The list of endpoints shows a failure.
+    Promise.all([call<Session>("GET", "/session"), call<EventType[]>("GET", "/event-types")]).then(
+      ([read, catalogue]) => setSession({ ...read, catalogue }),
+      () => {},
+    );
+  }, []);
+  return (
+    <SessionContext.Provider value={session}>
+      <main>
+        {/^https?:\/\//.test(session.returnUrl) && <a href={session.returnUrl}>← Back to the application</a>}
+        {id ? <EndpointPage id={id} onBack={() => setId("")} /> : <Endpoints onOpen={setId} />}
+      </main>
+    </SessionContext.Provider>
+  );
 }
 
 addEventListener("hashchange", () => location.reload());

@@ -45,7 +45,8 @@ Result<Value> argument_of(const Field& field, const std::vector<std::string>& te
       for (const std::string_view one : webhooks::patterns_in(text)) list.emplace_back(one);
     } else if (!text.empty()) {
       if (text.find(':') == kNone)
-        return Error(ErrorKind::config, "write a header as 'Name: value'");
+        return Error(ErrorKind::config,
+                     "write each value of " + flag_of(field.name) + " as 'Name: value'");
       const std::string_view name = take_field(text, ':');
       map.set(name, trim(text));
     }
@@ -59,15 +60,18 @@ void print_answer(const Operation& operation, const Value& answer, bool json) {
   if (!answer.is_list()) return static_cast<void>(std::puts(to_json_pretty(answer).c_str()));
   using Names = std::vector<const char*>;
   const bool endpoints = std::string_view(operation.answer).starts_with("Endpoint");
-  const Names columns = endpoints ? Names{"id", "state", "url", "eventTypes", "error"}
-                                  : Names{"id",      "time",    "eventId", "eventType",
-                                          "attempt", "outcome", "status",  "error"};
+  const bool types = std::string_view(operation.answer).starts_with("EventType");
+  const Names columns = types       ? Names{"name", "description"}
+                        : endpoints ? Names{"id", "state", "url", "eventTypes", "error"}
+                                    : Names{"id",      "time",    "eventId", "eventType",
+                                            "attempt", "outcome", "status",  "error"};
   std::vector<std::vector<std::string>> table{{columns.begin(), columns.end()}};
   for (const Value& row : *answer.as_list()) {
     std::vector<std::string>& line = table.emplace_back();
     for (const char* const column : columns) line.push_back(cell(*row.as_object(), column, 80));
   }
-  if (table.size() == 1) table[0].assign(1, endpoints ? "no endpoints" : "no attempts");
+  if (table.size() == 1)
+    table[0].assign(1, types ? "no catalogue" : endpoints ? "no endpoints" : "no attempts");
   print_table(table);
 }
 
@@ -105,10 +109,13 @@ int run_operation(const Operation& operation, WebhookCommand given) {
 void add_operation(CLI::App& parent, const Operation& operation, int& exit_code) {
   CLI::App* const verb = parent.add_subcommand(operation.name, operation.summary);
   const auto given = std::make_shared<WebhookCommand>();
-  std::string example = std::string("Examples:\n  drom webhooks ") + operation.name + " acme";
-  verb->add_option("customer", given->customer, "Whose endpoints")
-      ->type_name("CUSTOMER")
-      ->required();
+  std::string example = std::string("Examples:\n  drom webhooks ") + operation.name;
+  if (operation.has_customer) {
+    verb->add_option("customer", given->customer, "Whose endpoints")
+        ->type_name("CUSTOMER")
+        ->required();
+    example += " acme";
+  }
   if (operation.path.find("{endpoint}") != kNone) {
     verb->add_option("endpoint", given->endpoint, "Its id")->type_name("ENDPOINT")->required();
     example += " billing";
@@ -141,6 +148,17 @@ void add_operation(CLI::App& parent, const Operation& operation, int& exit_code)
   verb->callback([&operation, given, &exit_code] { exit_code = run_operation(operation, *given); });
 }
 
+async<Result<void>> prepare_webhooks(sql::Database& database, std::string name, bool create) {
+  const Result<void> ready = co_await durable::prepare(
+      database, webhooks::Tables::required(name), create, webhooks::Tables::init_command(name));
+  if (!ready) co_return ready;
+  webhooks::Tables tables(database, name);
+  const Result<std::optional<Error>> lacks = co_await tables.extend(create);
+  if (!lacks) co_return lacks.error();
+  if (const std::optional<Error>& cause = *lacks) co_return *cause;
+  co_return Result<void>();
+}
+
 }  // namespace
 
 void add_webhooks(CLI::App& app, int& exit_code) {
@@ -151,8 +169,7 @@ void add_webhooks(CLI::App& app, int& exit_code) {
                            return durable::ddl(syntax, webhooks::Tables::all(*name));
                          },
                          [name](sql::Database& database, bool create) {
-                           return durable::prepare(database, webhooks::Tables::all(*name), create,
-                                                   webhooks::Tables::init_command(*name));
+                           return prepare_webhooks(database, *name, create);
                          }};
   add_table_init(parent, tables, exit_code);
   parent.get_subcommand("init")

@@ -53,7 +53,8 @@ WebhookBody webhook_body(const Exchange& exchange, const SentType& type) {
 }
 
 WireRequest begin_webhook(const Url& url, bool whole_url, WebhookBody body, const std::string& id,
-                          const std::vector<std::string>& keys, WallTime now) {
+                          const std::vector<std::string>& keys, WallTime now,
+                          const WebhookNames& names) {
   WireRequest out;
   out.body = std::move(body.body);
   const std::string timestamp =
@@ -63,12 +64,13 @@ WireRequest begin_webhook(const Url& url, bool whole_url, WebhookBody body, cons
   head.append("POST ");
   if (whole_url) head.append("http://").append(host);
   head.append(url.path).append(" HTTP/1.1\r\nHost: ").append(host);
-  head.append("\r\nUser-Agent: drom/" DROM_VERSION "\r\n");
-  head.append("Content-Type: ").append(body.type).append("\r\n");
-  append_header(head, "webhook-id", Value(id));
-  append_header(head, "webhook-timestamp", Value(timestamp));
+  head.append("\r\nUser-Agent: ")
+      .append(names.agent.empty() ? "drom/" DROM_VERSION : names.agent.c_str());
+  head.append("\r\nContent-Type: ").append(body.type).append("\r\n");
+  append_header(head, names.id, Value(id));
+  append_header(head, names.timestamp, Value(timestamp));
   if (!keys.empty())
-    append_header(head, "webhook-signature",
+    append_header(head, names.signature,
                   Value(login::signature(keys, id, timestamp, out.body.raw())));
   return out;
 }

@@ -22,9 +22,17 @@ struct WebhookBody {
 };
 WebhookBody webhook_body(const Exchange& exchange, const SentType& type);
 
+// What a sender calls its headers, and itself.
+struct WebhookNames {
+  std::string id = "webhook-id", timestamp = "webhook-timestamp", signature = "webhook-signature";
+  std::string type = "eventType";
+  std::string agent;  // empty: drom/VERSION
+};
+
 // The caller can append headers, and then calls end_webhook(). `whole_url`: it goes to a proxy.
 WireRequest begin_webhook(const Url& url, bool whole_url, WebhookBody body, const std::string& id,
-                          const std::vector<std::string>& keys, WallTime now);
+                          const std::vector<std::string>& keys, WallTime now,
+                          const WebhookNames& names = {});
 void end_webhook(WireRequest& request);
 
 // All but 2xx is tried again, for receivers answer 404 while they are being deployed. What cannot

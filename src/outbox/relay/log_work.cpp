@@ -137,6 +137,7 @@ class LogWork {
     out.ticket = static_cast<int64_t>(taken.seq);
     out.row.id = taken.row.columns[kColId].to_int().value_or(0);
     out.row.key = std::move(taken.row.key);
+    out.row.expires_at = taken.row.expires_at;
     out.row.columns = std::move(taken.row.columns);
     return out;
   }

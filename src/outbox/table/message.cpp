@@ -7,6 +7,7 @@
 #include "drom/base/json.hpp"
 #include "model/common_fields.hpp"
 #include "outbox/table/sql.hpp"
+#include "spi/attachments/expiry.hpp"
 #include "spi/storable.hpp"
 #include "sql/storable_error.hpp"
 
@@ -203,6 +204,9 @@ Result<Exchange> restore(RelayRow row) {
   List& columns = row.columns;
   Exchange exchange;
   exchange.delivery = static_cast<uint64_t>(row.id);
+  if (row.expires_at != SteadyTime::max())
+    attach_lasting(exchange, typeid(EventExpiry),
+                   std::make_shared<EventExpiry>(EventExpiry{row.expires_at}));
   Headers& headers = exchange.message.headers;
   headers.reserve(10);
   Result<void> restored = restore_headers(columns[kColHeaders], exchange);

@@ -54,6 +54,7 @@ struct CatalogSql {
   Piece<0> no_such_table;
   Flag ignores_case;    // of the names of tables
   Piece<0> own_tables;  // schema and name, for own_tables()
+  Piece<0> own_name;    // of the database of the connection, or the path of its file
   Command (&explain)(Command statement);
   // Returns the cure and the reason for each setting of the database that the stores lack.
   Piece<0> lacks_setting;

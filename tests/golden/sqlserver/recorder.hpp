@@ -103,7 +103,8 @@ class SqlServerRecorder final : public sql::Database {
     return out;
   }
 
-  // Every table of an application has all these columns. Ours are always yet to be created.
+  // Every table of an application has all these columns. Ours are always yet to be created, and
+  // then have only the columns that were added.
   sql::Rows catalog_of(const std::string& table) const {
     static const std::map<std::string, std::string_view> kColumns = {
         {"bigint", "id attempts epoch bucket"},
@@ -117,6 +118,12 @@ class SqlServerRecorder final : public sql::Database {
         {"datetime2", "next_attempt_at sent_at local_at"}};
     sql::Rows out;
     const bool shared = is_among(table, {"drom_lease", "drom_trouble"});
+    const std::string add = "ALTER TABLE " + table + " ADD ";
+    for (size_t at = 0; (at = scripts_.find(add, at)) != kNone;) {
+      at += add.size();
+      out.rows.push_back(
+          {table, scripts_.substr(at, scripts_.find(' ', at) - at), "bigint", false, Value()});
+    }
     if (table.starts_with("drom_") && !shared) return out;
     if ((shared || table.find("_archive") != kNone) && scripts_.find(table) == kNone) return out;
     for (const auto& [type, names] : kColumns)

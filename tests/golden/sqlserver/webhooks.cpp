@@ -1,9 +1,11 @@
 // The statements of the webhooks for customers, and of the lines in their queue.
+#include "connectors/webhook/customers/erasure.hpp"
 #include "connectors/webhook/customers/fan_out.hpp"
 #include "connectors/webhook/customers/flows.hpp"
 #include "connectors/webhook/customers/operations.hpp"
 #include "drom/app.hpp"
 #include "dsl/yaml_reader.hpp"
+#include "durable/letter_label.hpp"
 #include "golden/sqlserver/recorder.hpp"
 #include "outbox/relay/bursts.hpp"
 #include "spi/stored_work.hpp"
@@ -18,7 +20,7 @@ constexpr const char* kWebhookRoutes = R"(
 - beans:
     - name: hooks
       type: drom.webhooks
-      properties: {allowPrivateAddresses: true, portalUrl: x, encryptionKey: a-key-of-this-test-with-32-letters}
+      properties: {allowPrivateAddresses: true, portalUrl: x, environment: live, encryptionKey: a-key-of-this-test-with-32-letters}
 )";
 
 class WebhookWriters {
@@ -36,12 +38,10 @@ class WebhookWriters {
       throw std::runtime_error(started.error().message());
     webhooks::Service& service = *engine_.registry().find<webhooks::Service>("hooks");
     (void)run(service.prepare());
+    (void)run(db_->script(durable::ddl(service.tables().syntax(), webhooks::Tables::all("hooks"))));
     // With this URL no request is made.
-    db_->values = {{"customer", "acme"},
-                   {"id", "one"},
-                   {"url", "none"},
-                   {"secret", "plain"},
-                   {"state", "active"}};
+    db_->values = {{"customer", "acme"}, {"id", "one"},       {"environment", "live"},
+                   {"url", "none"},      {"secret", "plain"}, {"state", "active"}};
     db_->begin_case(Finds::one_row);
     publish(service);
     operate(service);
@@ -70,7 +70,12 @@ class WebhookWriters {
 
   void operate(webhooks::Service& service) {
     const std::map<std::string_view, Value> samples{
-        {"url", "http://127.0.0.1/"}, {"since", "2026-01-01"}, {"outcome", "failed"}};
+        {"url", "http://127.0.0.1/"},
+        {"since", "2026-01-01"},
+        {"outcome", "failed"},
+        {"event", "e"},
+        {"returnUrl", "https://example.com"},
+        {"login", webhooks::fields_of_json({{"type", "basic"}, {"username", "u"}})}};
     Exchange caller;
     for (const webhooks::Operation& operation : webhooks::operations()) {
       webhooks::Call call{service, caller, "acme", operation.path.size() > 10 ? "one" : "", "1"};
@@ -78,7 +83,18 @@ class WebhookWriters {
         if (samples.contains(field.name)) call.arguments.set(field.name, samples.at(field.name));
       (void)run(webhooks::perform(operation, call));
     }
-    (void)run(webhooks::customer_of_link(service, caller, "token"));
+    db_->canned["AND event_id = $3 ORDER BY"] = {};
+    for (const webhooks::Operation& operation : webhooks::operations()) {
+      if (!is_among(operation.name, {"attempts", "link"})) continue;
+      webhooks::Call call{service, caller, "acme", "one"};
+      if (operation.name == std::string_view("attempts")) call.arguments.set("event", "e");
+      (void)run(webhooks::perform(operation, call));
+    }
+    (void)run(webhooks::erase_log(service.tables(), caller, 1, 1, "acme"));
+    db_->canned["AND owner IS NULL AND due_at"] = {};
+    (void)run(webhooks::erase_backlog(service.tables(), caller, 1, 1));
+    (void)run(webhooks::erase_log(service.tables(), caller, 1, 1));
+    (void)run(webhooks::link_of_token(service, caller, "token"));
   }
 
   void deliver(webhooks::Service& service) {
@@ -91,17 +107,39 @@ class WebhookWriters {
     db_->values["lane"] = durable::lane_in_line(1, 0);
     db_->values["failing_since"] = Value();
     (void)run(reader.owner().open());
+    db_->values["correlation"] = std::string(durable::LetterLabel::kKeyMax, 'k');
+    (void)run(reader.take(8));  // gives a row of 0.3.0 its mark
+    db_->canned["nullif(substring(b.id"] = {};
+    // One row is taken, and the next of its key moves into the line.
+    const Value none;
+    const List due{1,
+                   1,
+                   durable::marked_id("one", 1, 0),
+                   none,
+                   durable::lane_in_line(1, 0),
+                   none,
+                   1,
+                   none,
+                   none,
+                   none,
+                   1};
+    db_->canned["p.due_at = $5"] = {due, due};
     (void)run(reader.take(8));
-    engine_.run_now(reader.close());
+    db_->canned["p.due_at = $5"] = {};
+    (void)run(reader.settle({{.id = "one"}}));
     const std::shared_ptr<const webhooks::EndpointRow> endpoint = flows.endpoint(1);
     upkeep.start();
     Error error(ErrorKind::transient, "down");
     for (const int status : {503, 503, 410}) {
       error.status = static_cast<uint16_t>(status);
       (void)flows.failed(*endpoint, {}, error, milliseconds(0));
-      engine_.drive_until([] { return false; }, milliseconds(5000));
+      engine_.drive_until([] { return false; }, milliseconds(61'000));
+      flows.went(1);
+      (void)run(reader.take(8));
     }
-    flows.succeeded(*endpoint);
+    engine_.run_now(reader.close());
+    flows.succeeded(*endpoint, milliseconds(0));
+    flows.settled();
     engine_.run_now(upkeep.stop());
   }
 

@@ -18,6 +18,7 @@ Value attempt_json(const LoggedAttempt& one) {
   Object out = fields_of_json({{"id", one.seq},
                                {"eventId", one.event.id},
                                {"eventType", one.event.type},
+                               {"url", one.url.empty() ? Value() : Value(one.url)},
                                {"attempt", one.number},
                                {"outcome", one.outcome},
                                {"time", one.at},
@@ -57,7 +58,7 @@ async<Result<void>> queue_again(Loaded& call, std::vector<LoggedAttempt> attempt
   std::vector<durable::QueueWriter::Row> rows;
   List seqs;
   for (const LoggedAttempt& one : attempts) {
-    const Result<Value> message = queued_form(one.event, Exchange(), call.now());
+    const Result<Value> message = queued_form(call.service, one.event, Exchange());
     if (!message) co_return message.error();
     rows.push_back(queue_row(call.service, one.event, *message, call.row->number, call.row->id));
     seqs.emplace_back(one.seq);
@@ -75,11 +76,27 @@ async<Result<void>> queue_again(Loaded& call, std::vector<LoggedAttempt> attempt
 // It passes the queue, so it also works while the endpoint is paused or down.
 async<Result<Value>> test_endpoint(Loaded& call) {
   const EndpointRow& row = *call.row;
-  const Value body = fields_of_json({{"type", "endpoint.test"},
-                                     {"timestamp", call.now()},
-                                     {"data", fields_of_json({{"endpoint", row.id}})}});
+  if (const auto barred = barred_by_lock(call, row, "test it"); barred && row.state != "active")
+    co_return *barred;
+  CopyGuard& guard = call.service.guard();
+  const Result<void> checked = co_await guard.check(call.caller);
+  if (!checked) co_return checked.error();
+  if (!guard.objection().empty())
+    co_return refusal(409,
+                      call.by_customer ? "this installation sends nothing" : guard.objection());
+  std::string type = "endpoint.test";
+  Value body = fields_of_json({{"type", type},
+                               {"timestamp", call.now()},
+                               {"data", fields_of_json({{"endpoint", row.id}})}});
+  if (const Value named = call.argument("eventType"); !named.is_null()) {
+    const EventType* const known = call.service.settings().catalogue.find(named.raw());
+    if (!known || known->example.is_null())
+      co_return refusal(400, "the catalogue has no example for this eventType");
+    type = known->name;
+    body = known->example;
+  }
   const Event event{"test_" + to_hex(random_bytes(12)),
-                    "endpoint.test",
+                    type,
                     "",
                     call.customer,
                     {to_json(body), "application/json"}};
@@ -111,8 +128,18 @@ async<Result<Value>> list_attempts(Loaded& call) {
   List params{call.argument("before").to_int().value_or(INT64_MAX),
               std::clamp(call.argument("limit").to_int().value_or(kAttemptsPerPage), int64_t{1},
                          kAttemptsPerPageMax)};
-  const std::string rest = std::string(outcome.is_null() ? "" : "AND outcome = 'failed' ") +
-                           "AND seq < $3 ORDER BY endpoint DESC, seq DESC {LIMIT $4}";
+  std::string rest = outcome.is_null() ? "" : "AND outcome = 'failed' ";
+  if (const std::string event = call.argument("event").to_text(); !event.empty()) {
+    // Only the ids have an index.
+    List id{event};
+    const Result<std::vector<LoggedAttempt>> named = co_await read_attempts(
+        call, false, "AND event_id = $3 ORDER BY seq + 0 {LIMIT 1}", std::move(id));
+    if (!named) co_return named.error();
+    rest += named->empty() ? "AND (event_type = $5 OR event_key = $6) " : "AND event_id = $5 ";
+    params.emplace_back(event);
+    if (named->empty()) params.push_back(durable::blob(event));
+  }
+  rest += "AND seq < $3 ORDER BY endpoint DESC, seq DESC {LIMIT $4}";
   const Result<std::vector<LoggedAttempt>> found =
       co_await read_attempts(call, false, rest, std::move(params));
   if (!found) co_return found.error();

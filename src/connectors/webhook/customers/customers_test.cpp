@@ -13,10 +13,11 @@ using std::chrono::minutes;
 
 TEST(EventTypes, AreMatchedWithStars) {
   for (const char* const patterns :
-       {"", "*", "a, order.*", "order.paid", "*.paid", "o*r.*d", R"(["order.*"])"})
+       {"", "*", "a, order.*", "order.paid", "*.paid", "o*r.*d", R"(["order.*"])", "{order.paid}",
+        R"( {a,"order.paid"} )", "{}", "['order.paid', 'a']", "('order.paid',)"})
     EXPECT_TRUE(wants_type(patterns, "order.paid")) << patterns;
-  for (const char* const patterns :
-       {"order", "Order.paid", "order.*.x", "*.sent", "order.paid*paid"})
+  for (const char* const patterns : {"order", "Order.paid", "order.*.x", "*.sent",
+                                     "order.paid*paid", "{order}.paid", "{order.paid},"})
     EXPECT_FALSE(wants_type(patterns, "order.paid")) << patterns;
 }
 
@@ -148,6 +149,24 @@ TEST_F(Customers, AnEndpointThatIsDownGetsOnlyProbes) {
   EXPECT_EQ(times.size(), 300U);
 }
 
+TEST_F(Customers, AProbeTakesTheFirstEventOfTheNewestKey) {
+  route("direct:other", "{to: 'customer-webhooks:hooks?customer=acme&key=good'}");
+  serve("allowPrivateAddresses: true");
+  Texts taken;
+  mock("got").reply([&](Exchange& request) {
+    if (request.message.body.raw().starts_with("good"))
+      return taken.push_back(request.message.body.to_text());
+    request.message.headers.set("CamelHttpResponseCode", 503);
+    request.stop();
+  });
+  ASSERT_TRUE(add("127.0.0.1").ok());
+  for (int i = 0; i < 200; ++i) send("direct:publish", std::to_string(i));
+  pass(minutes(3));
+  for (const char* const body : {"good1", "good2"}) send("direct:other", body);
+  pass(milliseconds(125'000));
+  EXPECT_EQ(taken, (Texts{"good1", "good2"}));
+}
+
 TEST_F(Customers, OneFailureAfterAQuietTimeDoesNotDisable) {
   serve("allowPrivateAddresses: true, retrySchedule: '5s', disableAfter: 1m");
   answer(500);
@@ -174,6 +193,41 @@ TEST_F(Customers, RetryAfterHoldsTheWholeEndpoint) {
   pass(milliseconds(33'000));
   ASSERT_EQ(times.size(), 3U);
   EXPECT_GE(times[1] - times[0], milliseconds(30'000));
+}
+
+TEST_F(Customers, AReceiverWithALimitOfItsOwnGetsAllAtThatRate) {
+  serve("allowPrivateAddresses: true");
+  std::map<int64_t, int> taken;  // in each second
+  mock("got").reply([&](Exchange& request) {
+    int& count = taken[engine.clock().steady().time_since_epoch() / std::chrono::seconds(1)];
+    if (count < 10) return static_cast<void>(++count);
+    request.message.headers.clear();
+    request.message.headers.set("CamelHttpResponseCode", 429);
+    request.message.headers.set("Retry-After", "1");
+    request.stop();
+  });
+  ASSERT_TRUE(add("127.0.0.1").ok());
+  for (int i = 0; i < 200; ++i) send("direct:publish", std::to_string(i));
+  pass(milliseconds(24'000));
+  int all = 0;
+  for (const auto& [second, count] : taken) all += count;
+  EXPECT_EQ(all, 200);
+}
+
+// They outlast the two minutes after which a quiet endpoint is forgotten.
+TEST_F(Customers, ARefusedEventKeepsItsScheduleBetweenRareSuccesses) {
+  serve("allowPrivateAddresses: true, retrySchedule: '5s,3m,10m,1h'");
+  answer(500);
+  ASSERT_TRUE(add("127.0.0.1").ok());
+  send("direct:publish", "bad");
+  for (const milliseconds quiet : {milliseconds(1000), milliseconds(minutes(4))}) {
+    answer(500);
+    pass(quiet);
+    answer(200);
+    send("direct:publish", "good");
+    pass(milliseconds(1000));
+  }
+  EXPECT_EQ(times.size(), 3U + 2U);
 }
 
 TEST_F(Customers, TheRateLimitIsKeptAndReached) {

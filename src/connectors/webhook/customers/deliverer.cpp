@@ -4,7 +4,9 @@
 #include "connectors/webhook/customers/flows.hpp"
 #include "durable/queue_consumer.hpp"
 #include "model/attachment.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/forwarding.hpp"
+#include "sql/storable_error.hpp"
 
 namespace drom::webhooks {
 namespace {
@@ -17,6 +19,7 @@ struct WebhookDelivery {
   Event event;
   WallTime queued_at;
   Attempt attempt;
+  bool expired = false;
 };
 
 class Dispatch {
@@ -32,24 +35,26 @@ class Dispatch {
         .judge = [this](const durable::Delivery& one,
                         const Exchange& ended) { return end(one, ended); }};
     out.queue.gate = &flows_;
-    out.queue.records = log_statement(service_.tables());
+    out.queue.records = &service_.log();
     return out;
   }
+
+  void settled() { flows_.settled(); }
 
   Upkeep upkeep;
 
  private:
   void begin(Exchange& exchange, const durable::Delivery& delivery) {
     exchange.kept = true;
-    exchange.sequence = delivery.key;  // its lane
-    const int64_t line = durable::line_of_lane(Value(delivery.key).to_int().value_or(0));
-    const auto one = std::make_shared<WebhookDelivery>(
-        WebhookDelivery{flows_.endpoint(line), queued_event(exchange), queued_at(exchange), {}});
+    exchange.sequence = delivery.key;  // its mark
+    const auto one = std::make_shared<WebhookDelivery>(WebhookDelivery{
+        flows_.endpoint(delivery.size), queued_event(exchange), queued_at(exchange), {}});
     one->attempt.at = service_.now();
     // The row of the endpoint can have been given to another customer.
     if (one->endpoint && one->endpoint->customer != one->event.customer) one->endpoint.reset();
     if (one->endpoint) exchange.message.headers.set("endpoint", one->endpoint->id);
-    if (!one->endpoint || one->endpoint->state == "disabled") exchange.stop();
+    one->expired = has_expired(exchange, one->attempt.at);
+    if (!one->endpoint || one->endpoint->state == "disabled" || one->expired) exchange.stop();
     attach(exchange, one);
   }
 
@@ -63,29 +68,45 @@ class Dispatch {
     const char* outcome = kFailed;
     if (endpoint.state == "disabled") {
       attempt.error = Error(ErrorKind::rejected, "not sent, as the endpoint is disabled");
+    } else if (one->expired) {
+      attempt.error = Error(ErrorKind::rejected, "not sent, as the event has expired");
     } else if (!ended.failed()) {
-      flows_.succeeded(endpoint);
+      flows_.succeeded(endpoint, attempt.took);
       outcome = kDelivered;
     } else {
       attempt.error = *ended.error;
       const auto age = std::chrono::ceil<milliseconds>(service_.now() - one->queued_at);
-      if (const auto wait = flows_.failed(endpoint, delivery, *ended.error, age)) {
+      const Health::Verdict verdict = flows_.failed(endpoint, delivery, *ended.error, age);
+      if (verdict.wait) {
         outcome = kRetrying;
         out.fate = Fate::retry;
-        out.failures = delivery.failures + 1;
-        out.delay = *wait;
-        out.error = ended.error->what;
+        out.failures = delivery.failures + (verdict.counts ? 1 : 0);
+        out.delay = *verdict.wait;
+        out.error = std::string(verdict.refused ? durable::kRefused : "") + ended.error->what;
       }
     }
     out.record = log_record(endpoint, one->event, attempt, delivery.failures + 1, outcome);
+    if (outcome == std::string_view(kFailed) && endpoint.state != "disabled") add_notice(*one, out);
     return out;
+  }
+
+  void add_notice(const WebhookDelivery& given_up, durable::Settlement& end) const {
+    Object more;
+    more.set("eventId", given_up.event.id);
+    more.set("eventType", given_up.event.type);
+    more.set("reason", sql::storable_error(given_up.attempt.error.value_or(Error()).what));
+    std::optional<Notice> notice =
+        service_.notice(kGivenUpNotice, *given_up.endpoint, std::move(more));
+    if (!notice) return;
+    end.with_it = [&service = service_, kept = std::make_shared<Notice>(std::move(*notice))](
+                      UnitOfWork& unit) { return service.write(*kept, unit); };
   }
 
   Service& service_;
   Flows flows_;
 };
 
-class DeliverySource final : public ForwardingConsumer {
+class DeliverySource final : public ForwardingConsumer, public KnowsDueWork {
  public:
   DeliverySource(Service& service, std::unique_ptr<Dispatch> dispatch, BuildContext& context)
       : ForwardingConsumer(durable::make_queue_consumer(dispatch->source(), context)),
@@ -94,9 +115,19 @@ class DeliverySource final : public ForwardingConsumer {
 
   async<Result<void>> open() override {
     Result<void> ready = co_await service_.prepare();
+    Exchange nobody;
+    if (ready) ready = co_await service_.guard().check(nobody);
     if (ready) ready = co_await ForwardingConsumer::open();
     if (ready) dispatch_->upkeep.start();
     co_return ready;
+  }
+  async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    Result<void> written = co_await ForwardingConsumer::settle(std::move(receipts));
+    dispatch_->settled();
+    co_return written;
+  }
+  DueWork due_work() const override {
+    return service_.guard().due_work().with(interface_of<KnowsDueWork>(wrapped())->due_work());
   }
   async<> close() override {
     co_await ForwardingConsumer::close();

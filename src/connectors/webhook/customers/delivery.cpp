@@ -5,16 +5,18 @@
 #include "durable/stored_message.hpp"
 #include "durable/work_support.hpp"
 #include "generated/header_names.hpp"
+#include "spi/attachments/expiry.hpp"
 #include "spi/trace_context.hpp"
 
 namespace drom::webhooks {
 namespace {
 
-constexpr std::string_view kQueuedAt = "queuedAt";  // a property; its name is stored
+constexpr std::string_view kQueuedAt = "queuedAt", kExpiresAt = "expiresAt";  // stored properties
 
 }  // namespace
 
-Result<Value> queued_form(const Event& event, const Exchange& origin, WallTime now) {
+Result<Value> queued_form(const Service& service, const Event& event, const Exchange& origin) {
+  const WallTime now = service.now();
   Exchange out(Message{event.content.body, {}});
   out.key = event.key;
   Headers& headers = out.message.headers;
@@ -25,6 +27,10 @@ Result<Value> queued_form(const Event& event, const Exchange& origin, WallTime n
   for (const std::string_view name : {kTraceparent, kTracestate})
     if (const Value* const value = origin.message.headers.find(name)) headers.set(name, *value);
   out.properties.set(kQueuedAt, now);
+  if (const auto expiry = attached<EventExpiry>(origin))
+    out.properties.set(kExpiresAt,
+                       WallTime(now + std::chrono::ceil<milliseconds>(
+                                          expiry->at - service.shard().clock.steady())));
   if (TracePtr trace = trace_of(origin)) set_trace(out, std::move(trace));
   Result<std::string> bytes = durable::store_message(out);
   if (!bytes) return bytes.error();
@@ -58,6 +64,11 @@ WallTime queued_at(const Exchange& delivery) {
   return time && time->as_time() ? *time->as_time() : WallTime();
 }
 
+bool has_expired(const Exchange& delivery, WallTime now) {
+  const Value* const time = delivery.properties.find(kExpiresAt);
+  return time && time->as_time() && *time->as_time() <= now;
+}
+
 async<Result<void>> enqueue(Service& service, Exchange& caller,
                             std::vector<durable::QueueWriter::Row> rows, durable::Trip trip) {
   if (rows.empty()) co_return Result<void>();
@@ -69,12 +80,18 @@ async<Result<void>> enqueue(Service& service, Exchange& caller,
   co_return Result<void>();
 }
 
+// A record fits both forms, since the column `url` can be added while it waits.
 durable::ListSql log_statement(const Tables& tables) {
-  return {
-      tables.text("INSERT INTO {attempts} (endpoint, customer, endpoint_id, event_id, event_type, "
+  const bool url = tables.is_extended();
+  return {tables.text(
+              std::string(
+                  "INSERT INTO {attempts} (endpoint, customer, endpoint_id, event_id, event_type, "
                   "event_key, attempt, outcome, sent_at, status, duration, error, answer, "
-                  "content_type, body) VALUES "),
-      "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", ""};
+                  "body, content_type") +
+              (url ? ", url" : "") + ") VALUES "),
+          std::string("(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ") +
+              (url ? "?, ?)" : "coalesce(?, ?))"),
+          ""};
 }
 
 List log_record(const EndpointRow& endpoint, const Event& event, const Attempt& attempt,
@@ -97,14 +114,15 @@ List log_record(const EndpointRow& endpoint, const Event& event, const Attempt& 
           int64_t{attempt.took.count()},
           sql::storable_error(attempt.error ? attempt.error->what : ""),
           sql::storable_error(attempt.answer),
+          durable::blob(std::string(body.raw())),
           sql::storable_error(event.content.type),
-          durable::blob(std::string(body.raw()))};
+          sql::storable_error(endpoint.url)};
 }
 
 std::string LoggedAttempt::select(bool with_body) {
   return std::string(
              "SELECT seq, endpoint, endpoint_id, event_id, event_type, event_key, customer, attempt, "
-             "outcome, sent_at, status, duration, error, answer, content_type") +
+             "outcome, sent_at, status, duration, error, answer, content_type, {?url}") +
          (with_body ? ", body" : "") + " FROM {attempts} ";
 }
 
@@ -116,13 +134,14 @@ LoggedAttempt::LoggedAttempt(const List& columns)
             std::string(columns[4].raw()),
             std::string(columns[5].raw()),
             std::string(columns[6].raw()),
-            {columns.size() > 15 ? columns[15] : Value(), std::string(columns[14].raw())}},
+            {columns.size() > 16 ? columns[16] : Value(), std::string(columns[14].raw())}},
       number(sql::integer(columns[7])),
       outcome(columns[8].raw()),
       at(durable::moment_of(columns[9])),
       status(sql::integer(columns[10])),
       duration(sql::integer(columns[11])),
       error(columns[12].raw()),
-      answer(columns[13].raw()) {}
+      answer(columns[13].raw()),
+      url(columns[15].raw()) {}
 
 }  // namespace drom::webhooks

@@ -6,12 +6,13 @@
 
 namespace drom::webhooks {
 
-// The message of the event's rows in the queue. It carries the trace of `origin` on.
-Result<Value> queued_form(const Event& event, const Exchange& origin, WallTime now);
+// The message of the event's rows in the queue. It carries the trace and the expiry of `origin` on.
+Result<Value> queued_form(const Service& service, const Event& event, const Exchange& origin);
 durable::QueueWriter::Row queue_row(Service& service, const Event& event, const Value& message,
                                     int64_t endpoint, const std::string& endpoint_id);
 Event queued_event(const Exchange& delivery);
 WallTime queued_at(const Exchange& delivery);
+bool has_expired(const Exchange& delivery, WallTime now);
 // Stores the rows in the unit of `caller`, with the statements that `trip` has.
 async<Result<void>> enqueue(Service& service, Exchange& caller,
                             std::vector<durable::QueueWriter::Row> rows, durable::Trip trip);
@@ -39,7 +40,7 @@ struct LoggedAttempt {
   std::string outcome;
   WallTime at;
   int64_t status, duration;
-  std::string error, answer;
+  std::string error, answer, url;
 };
 
 }  // namespace drom::webhooks

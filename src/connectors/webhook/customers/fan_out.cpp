@@ -96,7 +96,8 @@ class FanOut final : public Producer, public Receiver {
     if ((!event.type.empty() && !is_id(event.type)) || has_header_injection(event.id))
       return Error(ErrorKind::data, "the type or id of the event does not fit into a header",
                    "use up to 200 bytes in one line");
-    Result<Value> message = queued_form(event, exchange, service_.now());
+    service_.check_type(event.type);
+    Result<Value> message = queued_form(service_, event, exchange);
     if (!message) return message.error();
     return Sent{&exchange, std::move(event), std::move(*message)};
   }

@@ -1,9 +1,6 @@
 #include "connectors/webhook/customers/flows.hpp"
 
-#include <numeric>
-
 #include "base/text.hpp"
-#include "machines/verdict.hpp"
 #include "sql/storable_error.hpp"
 
 namespace drom::webhooks {
@@ -12,12 +9,16 @@ namespace {
 constexpr milliseconds kRecheck{2000};  // of an endpoint whose deliveries wait
 constexpr milliseconds kRateTolerance{100};
 constexpr milliseconds kForgetAfter = std::chrono::minutes(2);
-constexpr milliseconds kRetryAfterMax = std::chrono::hours(1);
-constexpr int kProbePauseMax = 12;  // times the first wait of the schedule
-constexpr double kJitter = 0.2;
 constexpr int kGone = 410;
 
-milliseconds shortest(milliseconds wait) { return wait - wait / 5; }
+constexpr const char* kWorksAgain =
+    "failing_since = NULL, last_error = NULL WHERE seq = $1 AND failing_since IS NOT NULL";
+
+Object reason_of(const std::string& text) {
+  Object out;
+  out.set("reason", sql::storable_error(text));
+  return out;
+}
 
 uint64_t hash_of_row(const List& columns, const Keyring& keyring) {
   uint64_t hash = reinterpret_cast<uintptr_t>(&keyring);
@@ -28,8 +29,8 @@ uint64_t hash_of_row(const List& columns, const Keyring& keyring) {
 }
 
 bool sends_alike(const EndpointRow& a, const EndpointRow& b) {
-  return std::tie(a.customer, a.url, a.secret, a.header_lines, a.state, a.fault) ==
-         std::tie(b.customer, b.url, b.secret, b.header_lines, b.state, b.fault);
+  return std::tie(a.customer, a.url, a.secret, a.header_lines, a.login, a.state, a.fault) ==
+         std::tie(b.customer, b.url, b.secret, b.header_lines, b.login, b.state, b.fault);
 }
 
 }  // namespace
@@ -38,8 +39,7 @@ Flows::Flows(Service& service, Upkeep& upkeep)
     : service_(service),
       tables_(service.tables()),
       clock_(service.shard().clock),
-      upkeep_(upkeep),
-      select_{tables_.text(std::string(EndpointRow::kSelect) + "WHERE seq IN (")} {}
+      upkeep_(upkeep) {}
 
 sql::Command Flows::note(const char* assignments, List params) const {
   return {tables_.text(std::string("UPDATE {endpoints} SET ") + assignments), std::move(params)};
@@ -60,7 +60,7 @@ async<Result<void>> Flows::add_failing(std::vector<int64_t>& lines) {
   for (const List& row : *stored) lines.push_back(sql::integer(row[0]));
   forget_at_ = now + kForgetAfter;
   std::erase_if(flows_, [&](const auto& one) {
-    return one.second.read_at + kForgetAfter < now && !one.second.watch.paused(now);
+    return std::max(one.second.read_at, one.second.health.needed_until()) + kForgetAfter < now;
   });
   co_return Result<void>();
 }
@@ -73,9 +73,11 @@ async<Result<void>> Flows::refresh(std::vector<int64_t> lines) {
   const Result<std::shared_ptr<const Keyring>> keyring = co_await service_.keyring();
   if (!keyring) co_return keyring.error();
   durable::Trip trip(tables_.syntax().dialect);
-  trip.add(select_, {}, List(lines.begin(), lines.end()));
-  const Result<std::vector<List>> rows = co_await trip.read(tables_.database());
+  trip.add(service_.endpoints_by_seq(), {}, List(lines.begin(), lines.end()));
+  service_.guard().ask(trip);
+  Result<std::vector<List>> rows = co_await trip.read(tables_.database());
   if (!rows) co_return rows.error();
+  service_.guard().judge(*rows);
   std::unordered_map<int64_t, const List*> found;
   for (const List& row : *rows) found[sql::integer(row[0])] = &row;
   List missing;
@@ -84,7 +86,7 @@ async<Result<void>> Flows::refresh(std::vector<int64_t> lines) {
   Exchange nobody;
   std::vector<List> late;
   const Result<std::optional<Error>> doubt =
-      co_await tables_.doubt_absence(nobody, select_, std::move(missing), late);
+      co_await tables_.doubt_absence(nobody, service_.endpoints_by_seq(), std::move(missing), late);
   if (!doubt) co_return doubt.error();
   for (const List& row : late) found[sql::integer(row[0])] = &row;
   const SteadyTime now = clock_.steady();
@@ -96,9 +98,11 @@ async<Result<void>> Flows::refresh(std::vector<int64_t> lines) {
     if (flow.hidden) continue;
     const uint64_t hash = row ? hash_of_row(*row, **keyring) : 0;
     if (std::exchange(flow.row_hash, hash) != hash)
-      update(flow, row ? std::make_shared<EndpointRow>(*row, **keyring) : nullptr, **keyring);
+      update(flow,
+             row ? std::make_shared<EndpointRow>(service_.read_row(*row, **keyring)) : nullptr,
+             **keyring);
     const bool drains = !flow.endpoint || flow.endpoint->state == "disabled";
-    if (!std::exchange(flow.drained, drains) && drains) start_anew(flow, line);
+    if (!std::exchange(flow.drained, drains) && drains) start_anew(flow, line, durable::Waits::all);
   }
   co_return Result<void>();
 }
@@ -114,25 +118,22 @@ void Flows::update(Flow& flow, std::shared_ptr<const EndpointRow> next, const Ke
                                                     row.fault + " (add it to encryptionKey)");
   if (!last && row.failing_since > 0) {
     flow.failing = true;
-    flow.first_failure =
-        clock_.steady() - milliseconds(stored_time(service_.now()) - row.failing_since);
-    flow.watch.away({}, clock_.steady() - kRecheck);  // its first request is a probe
+    flow.health.inherit_failure(clock_.steady() -
+                                milliseconds(stored_time(service_.now()) - row.failing_since));
   }
   const bool cleared = last && last->failing_since > 0 && row.failing_since == 0;
   const bool rests = row.state != "active" && row.failing_since > 0;
-  if ((last && !sends_alike(*last, row)) || (cleared && flow.failing) || rests)
-    start_anew(flow, row.number);
+  if ((last && !sends_alike(*last, row)) || rests)
+    start_anew(flow, row.number, durable::Waits::all);
+  else if (cleared && flow.failing)
+    start_anew(flow, row.number, durable::Waits::unrefused);
 }
 
 // What has failed before says nothing about the endpoint any more.
-void Flows::start_anew(Flow& flow, int64_t line) {
-  flow.watch = TargetWatch();
-  flow.first_failure.reset();
-  if (std::exchange(flow.failing, false))
-    upkeep_.add({{note(
-        "failing_since = NULL, last_error = NULL WHERE seq = $1 AND failing_since IS NOT NULL",
-        {line})}});
-  upkeep_.add({{durable::end_waits(tables_.syntax(), tables_.queue(), line)}});
+void Flows::start_anew(Flow& flow, int64_t line, durable::Waits which) {
+  flow.health = Health();
+  upkeep_.add({{durable::end_waits(tables_.syntax(), tables_.queue(), line, which)}});
+  if (std::exchange(flow.failing, false)) upkeep_.add({{note(kWorksAgain, {line})}});
 }
 
 Flows::Room Flows::room(int64_t line, size_t running, bool crowded) {
@@ -142,11 +143,13 @@ Flows::Room Flows::room(int64_t line, size_t running, bool crowded) {
   Room out{0, now + kRecheck - now.time_since_epoch() % kRecheck};
   if (flow.hidden) return out;
   if (flow.drained) return {SIZE_MAX, out.again};
+  if (!service_.guard().objection().empty()) return out;
   const EndpointRow& row = *flow.endpoint;
   if (row.state != "active" || row.locked || refreshes_ < flow.disabling_until) return out;
-  if (flow.watch.paused(now)) return {0, std::min(out.again, flow.watch.paused_until())};
-  const bool down = flow.watch.room(0) != SIZE_MAX;
-  const size_t window = !down ? flow.window : crowded && flow.failing ? 0 : 1;
+  const Health& health = flow.health;
+  if (now < health.paused_until()) return {0, std::min(out.again, health.paused_until())};
+  const size_t window = crowded && flow.failing && health.is_probed() ? 0 : health.window();
+  out.newest = health.probes_newest();
   out.rows = window - std::min(window, running);
   if (row.rate_limit == 0) return out;
   // The generic cell rate algorithm.
@@ -161,86 +164,66 @@ Flows::Room Flows::room(int64_t line, size_t running, bool crowded) {
 void Flows::went(int64_t line) {
   Flow& flow = flows_[line];
   if (flow.drained) return;
-  flow.watch.went(1);
+  flow.health.went();
   if (const int64_t limit = flow.endpoint->rate_limit; limit > 0)
     flow.next_slot =
         std::max(flow.next_slot, clock_.steady()) + nanoseconds(std::chrono::seconds(1)) / limit;
 }
 
-void Flows::succeeded(const EndpointRow& endpoint) {
+void Flows::succeeded(const EndpointRow& endpoint, milliseconds took) {
   Flow& flow = flows_[endpoint.number];
-  if (flow.failing) {
-    service_.shard().log.info(tables_.queue(), endpoint.label() + " works again");
-    start_anew(flow, endpoint.number);
-  }
-  ++flow.window;
-  flow.first_failure.reset();
-  flow.watch.sent(clock_.steady());
+  flow.health.succeeded(clock_.steady() - took);
+  if (!std::exchange(flow.failing, false)) return;
+  service_.shard().log.info(tables_.queue(), endpoint.label() + " works again");
+  recoveries_.push_back({{durable::end_waits(tables_.syntax(), tables_.queue(), endpoint.number,
+                                             durable::Waits::unrefused)}});
+  recoveries_.push_back({.commands = {note(kWorksAgain, {endpoint.number})},
+                         .notice = service_.notice(kRecoveredNotice, endpoint, {})});
 }
 
-std::optional<milliseconds> Flows::failed(const EndpointRow& endpoint,
-                                          const durable::Delivery& delivery, const Error& error,
-                                          milliseconds age) {
-  const Settings& settings = service_.settings();
-  const std::vector<milliseconds>& schedule = settings.schedule;
+void Flows::settled() {
+  for (Upkeep::Chore& chore : std::exchange(recoveries_, {})) upkeep_.add(std::move(chore));
+}
+
+Health::Verdict Flows::failed(const EndpointRow& endpoint, const durable::Delivery& delivery,
+                              const Error& error, milliseconds age) {
+  const RetrySchedule& schedule = service_.settings().schedule;
   Flow& flow = flows_[endpoint.number];
-  if (flow.endpoint && !sends_alike(endpoint, *flow.endpoint)) return milliseconds(0);
+  if (flow.endpoint && !sends_alike(endpoint, *flow.endpoint)) return {.wait = milliseconds(0)};
   if (error.status == kGone) {
     disable(flow, endpoint, error.what);
-    return std::nullopt;
+    return {};
   }
   const SteadyTime now = clock_.steady();
-  const uint64_t dice = service_.shard().rng.next();
-  // The verdict says whether the endpoint is down. Then its other deliveries use no attempts.
-  (void)judge(error, {message_number(delivery.id), delivery.failures}, {}, flow.watch, now, dice);
-  if (error.status == 0) flow.window = 1;
-  if (!flow.first_failure) flow.first_failure = now;
-  const auto failing = std::chrono::floor<milliseconds>(now - *flow.first_failure);
-  const milliseconds asked = std::min(error.retry_after.value_or(milliseconds(0)), kRetryAfterMax);
-  const milliseconds probe = std::min(2 * failing, kProbePauseMax * schedule.front());
-  if (flow.watch.room(0) != SIZE_MAX)
-    flow.watch.pause(Backoff{probe, 1, probe}.delay(1, dice), now);
-  if (asked.count() > 0) flow.watch.pause(asked, now);
-
-  if (failing >= shortest(schedule.front()) && !std::exchange(flow.failing, true))
-    upkeep_.add({.commands = {note(
-                     "failing_since = $2, last_error = $3 WHERE seq = $1 AND state = 'active'",
-                     {endpoint.number, stored_time(service_.now() - failing),
-                      sql::storable_error(error.what)})},
+  const Health::Verdict verdict = flow.health.failed(
+      error, {delivery.seq, delivery.takes, delivery.failures, age, service_.shard().rng.next()},
+      schedule, now);
+  if (verdict.failing && !std::exchange(flow.failing, true)) {
+    const auto failing =
+        std::chrono::floor<milliseconds>(now - flow.health.failing_since().value_or(now));
+    upkeep_.add({.commands = {note("failing_since = $2, last_error = $3 WHERE seq = $1 AND state = "
+                                   "'active' AND coalesce(failing_since, 0) = 0",
+                                   {endpoint.number, stored_time(service_.now() - failing),
+                                    sql::storable_error(error.what)})},
+                 .notice = service_.notice(kFailingNotice, endpoint, reason_of(error.what)),
                  .warning = endpoint.label() + " is failing: " + error.what});
-  const milliseconds whole =
-      shortest(std::accumulate(schedule.begin(), schedule.end(), milliseconds(0)));
-  // After a quiet week, one failure must not disable it.
-  if (const milliseconds limit = settings.disable_after;
-      limit.count() > 0 && failing >= limit && age >= std::min(limit, whole))
+  }
+  if (verdict.disables)
     disable(flow, endpoint,
-            "no success for " + to_string(settings.disable_after) + "; " + error.what);
-
-  // Attempts come early when the endpoint recovers or changes, so its time must be up too.
-  const auto done = static_cast<size_t>(delivery.failures);
-  if (done >= schedule.size() && age >= whole) return std::nullopt;
-  const milliseconds wait = schedule[std::min(done, schedule.size() - 1)];
-  return std::max(Backoff{wait, 1, wait, kJitter}.delay(1, dice), asked);
+            "no success for " + to_string(schedule.disable_after) + "; " + error.what);
+  return verdict;
 }
 
 void Flows::disable(Flow& flow, const EndpointRow& endpoint, const std::string& reason) {
   if (refreshes_ < flow.disabling_until) return;
   flow.disabling_until = UINT64_MAX;
-  Object body;
-  body.set("customer", endpoint.customer);
-  body.set("endpoint", endpoint.id);
-  body.set("url", shown_url(endpoint.url));
-  body.set("reason", reason);
-  Exchange notice(Message{std::move(body), {}});
-  notice.key = endpoint.customer;
-  notice.message.headers.set("customer", endpoint.customer);
   upkeep_.add(
       {.commands =
            {note("state = 'disabled', failing_since = NULL, last_error = $2 WHERE seq = $1 AND "
                  "state = 'active' AND url = $3",
                  {endpoint.number, sql::storable_error(reason), endpoint.url}),
             durable::end_waits(tables_.syntax(), tables_.queue(), endpoint.number)},
-       .notice = std::move(notice),
+       .notice = service_.notice(kDisabledNotice, endpoint, reason_of(reason)),
        .warning = endpoint.label() + " is disabled: " + reason,
        .done = [this, line = endpoint.number] { flows_[line].disabling_until = refreshes_ + 1; }});
 }

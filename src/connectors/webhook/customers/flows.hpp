@@ -3,7 +3,6 @@
 #pragma once
 
 #include "connectors/webhook/customers/upkeep.hpp"
-#include "machines/target_watch.hpp"
 
 namespace drom::webhooks {
 
@@ -17,21 +16,20 @@ class Flows final : public durable::LineGate {
 
   // As of the latest refresh(). Null: it was deleted.
   std::shared_ptr<const EndpointRow> endpoint(int64_t line) { return flows_[line].endpoint; }
-  void succeeded(const EndpointRow& endpoint);
-  // Returns the wait until the next attempt; nullopt: the delivery has failed for good.
-  std::optional<milliseconds> failed(const EndpointRow& endpoint, const durable::Delivery& delivery,
-                                     const Error& error, milliseconds age);
+  void succeeded(const EndpointRow& endpoint, milliseconds took);
+  Health::Verdict failed(const EndpointRow& endpoint, const durable::Delivery& delivery,
+                         const Error& error, milliseconds age);
+  // The outcomes so far are stored, so the waits of an endpoint that has recovered can be ended.
+  void settled();
 
  private:
   struct Flow {
     std::shared_ptr<const EndpointRow> endpoint;
     uint64_t row_hash = 0;
     SteadyTime read_at{};
-    TargetWatch watch;
-    size_t window = 1;       // grows with each success, so one that hangs holds one place
+    Health health;
     SteadyTime next_slot{};  // of its rate limit
-    std::optional<SteadyTime> first_failure;  // since its last success
-    bool failing = false;                     // the row says so, or soon will
+    bool failing = false;    // the row says so, or soon will
     // Gets no requests until the refresh with this number, as an earlier one can still read `active`.
     uint64_t disabling_until = 0;
     bool drained = false;  // it gets no requests, and its retries were made due
@@ -40,7 +38,7 @@ class Flows final : public durable::LineGate {
 
   async<Result<void>> add_failing(std::vector<int64_t>& lines);
   void update(Flow& flow, std::shared_ptr<const EndpointRow> next, const Keyring& keyring);
-  void start_anew(Flow& flow, int64_t line);
+  void start_anew(Flow& flow, int64_t line, durable::Waits which);
   void disable(Flow& flow, const EndpointRow& endpoint, const std::string& reason);
   sql::Command note(const char* assignments, List params) const;
 
@@ -48,8 +46,8 @@ class Flows final : public durable::LineGate {
   const Tables& tables_;
   Clock& clock_;
   Upkeep& upkeep_;
-  durable::ListSql select_;
   std::unordered_map<int64_t, Flow> flows_;
+  std::vector<Upkeep::Chore> recoveries_;
   uint64_t refreshes_ = 0;
   SteadyTime recheck_at_{}, forget_at_{};
 };

@@ -125,21 +125,28 @@ class HttpApi final : public Producer {
                             page_policy(portal_page())};
       std::string_view token = headers.text("Authorization");
       take_field(token, ' ');
-      Result<std::string> customer =
-          co_await customer_of_link(service_, exchange, std::string(token));
-      if (!customer) co_return customer.error();
-      if (customer->empty()) co_return refusal(401, "the link is wrong or has expired");
-      call.customer = std::move(*customer);
+      Result<Link> link = co_await link_of_token(service_, exchange, std::string(token));
+      if (!link) co_return link.error();
+      if (link->customer.empty()) co_return refusal(401, "the link is wrong or has expired");
+      if (const http::WebhookNames& names = service_.settings().names;
+          segments == Segments{"session"} && method == "GET")
+        co_return ApiAnswer{200, fields_of_json({{"returnUrl", link->return_url},
+                                                 {"idHeader", names.id},
+                                                 {"typeHeader", names.type}})};
+      call.customer = std::move(link->customer);
+      call.by_customer = true;
     } else {
       if (callers_ == Callers::logged_in && !headers.find("CamelLogin"))
         co_return refusal(
             401, "the route of this API has no login; give it one, or set requireLogin=false");
       if (segments == Segments{"openapi.json"} && method == "GET")
         co_return ApiAnswer{200, openapi_document(base)};
-      if (path.size() < 2 || path[0] != "customers")
-        co_return refusal(404, "there is no such path; see " + base + "/openapi.json");
-      call.customer = path[1];
-      path = path.subspan(2);
+      if (segments != Segments{"event-types"}) {
+        if (path.size() < 2 || path[0] != "customers")
+          co_return refusal(404, "there is no such path; see " + base + "/openapi.json");
+        call.customer = path[1];
+        path = path.subspan(2);
+      }
     }
     co_return co_await operate(method, path, std::move(call));
   }
@@ -148,7 +155,7 @@ class HttpApi final : public Producer {
                                    Call call) const {
     Error unknown = refusal(404, "there is no such path");
     for (const Operation& operation : operations()) {
-      if ((callers_ == Callers::customers && !operation.for_customers) ||
+      if (*operation.method == '\0' || (call.by_customer && !operation.for_customers) ||
           !is_path_of(operation, path, call))
         continue;
       unknown = refusal(405, "this path does not take " + method);

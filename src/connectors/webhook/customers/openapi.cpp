@@ -21,7 +21,8 @@ constexpr const char* kAnswerSchemas = R"({
   "id": {"type": "string"}, "url": {"type": "string"}, "description": {"type": "string"},
   "eventTypes": {"type": "array", "items": {"type": "string"}},
   "headers": {"type": "object", "additionalProperties": {"const": "***"}},
-  "rateLimit": {"type": "integer"},
+  "login": {"type": "object", "additionalProperties": {"type": "string"}},
+  "rateLimit": {"type": "integer"}, "locked": {"type": "boolean"},
   "state": {"enum": ["active", "paused", "disabled"]},
   "failingSince": {"type": ["string", "null"], "format": "date-time"},
   "error": {"type": "string", "description": "Why it began to fail, or was disabled."},
@@ -29,7 +30,7 @@ constexpr const char* kAnswerSchemas = R"({
   "waiting": {"type": "integer", "description": "Only from `show`; counted up to about 10,000."}}},
 "Attempt": {"type": "object", "properties": {
   "id": {"type": "integer"}, "eventId": {"type": "string"}, "eventType": {"type": "string"},
-  "attempt": {"type": "integer"},
+  "url": {"type": ["string", "null"]}, "attempt": {"type": "integer"},
   "outcome": {"enum": ["delivered", "retrying", "failed", "resent", "test_failed"]},
   "time": {"type": "string", "format": "date-time"},
   "status": {"type": ["integer", "null"]}, "durationMs": {"type": "integer"}, "error": {"type": "string"},
@@ -37,7 +38,10 @@ constexpr const char* kAnswerSchemas = R"({
   "request": {"type": "object", "description": "Not in lists.",
               "properties": {"contentType": {"type": "string"}, "body": {"type": "string"}}}}},
 "Secret": {"type": "object", "properties": {
-  "secret": {"type": "string"}, "oldSecretUntil": {"type": ["string", "null"], "format": "date-time"}}},
+  "secret": {"type": "string"}, "oldSecretUntil": {"type": ["string", "null"], "format": "date-time"},
+  "oldSecretsUntil": {"type": "array", "items": {"type": "string", "format": "date-time"}}}},
+"EventType": {"type": "object", "properties": {
+  "name": {"type": "string"}, "description": {"type": "string"}, "example": {}}},
 "Queued": {"type": "object", "properties": {"queued": {"type": "integer"}}},
 "Link": {"type": "object", "properties": {
   "url": {"type": "string"}, "expiresAt": {"type": "string", "format": "date-time"}}},
@@ -105,7 +109,9 @@ Value operation_json(const Operation& operation, const std::string& path) {
 Value openapi_document(const std::string& base) {
   Object paths;
   for (const Operation& operation : operations()) {
-    const std::string path = "/customers/{customer}" + std::string(operation.path);
+    if (*operation.method == '\0') continue;
+    const std::string path =
+        (operation.has_customer ? "/customers/{customer}" : "") + std::string(operation.path);
     if (!paths.find(path)) paths.set(path, Object());
     paths.find(path)->object().set(ascii_lower(operation.method), operation_json(operation, path));
   }

@@ -1,12 +1,10 @@
 #include "connectors/webhook/customers/operations.hpp"
 
-#include "base/hex.hpp"
 #include "base/moment.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "durable/work_support.hpp"
 #include "expr/guess.hpp"
-#include "login/crypto.hpp"
 
 namespace drom::webhooks {
 namespace {
@@ -92,23 +90,6 @@ Result<void> check_arguments(const Operation& operation, Call& call) {
   return {};
 }
 
-// The table has only digests, so a copy of it opens no page.
-async<Result<Value>> make_link(Loaded& call) {
-  const std::string& page = call.service.settings().portal_url;
-  if (page.empty())
-    co_return refusal(409, "links need the option portalUrl of the bean " + call.tables().name());
-  const std::string token = login::encode_base64url(random_bytes(32));
-  const WallTime end =
-      call.now() + milliseconds(call.argument("validFor").to_int().value_or(3'600'000));
-  List params{to_hex(login::sha256(token)), call.customer, stored_time(end)};
-  const Result<sql::Rows> stored = co_await sql::execute(
-      call.caller, call.tables().database(),
-      call.tables().text("INSERT INTO {links} (digest, customer, expires_at) VALUES ($1, $2, $3)"),
-      std::move(params));
-  if (!stored) co_return stored.error();
-  co_return Value(fields_of_json({{"url", page + "#" + token}, {"expiresAt", end}}));
-}
-
 std::vector<Operation> all_operations() {
   const auto with = [](std::vector<Field> fields) {
     fields.insert(
@@ -116,6 +97,10 @@ std::vector<Operation> all_operations() {
         {{"eventTypes", Type::texts, "The types that it gets; * stands for any text. None: all."},
          {"headers", Type::text_map,
           "Further headers of each request. Answers show *** for a value, which keeps it."},
+         {"login", Type::text_map,
+          "type basic with username and password, or type oauth2 with tokenUrl, clientId, "
+          "clientSecret, and perhaps scope, audience, resource and clientAuth (basic or body). "
+          "Answers show *** for a secret, which keeps it. Empty: none."},
          {"rateLimit", Type::number, "The most requests a second; 0: no limit."},
          {"description", Type::text, "A text for people."}});
     return fields;
@@ -139,7 +124,7 @@ std::vector<Operation> all_operations() {
       {"delete",
        "DELETE",
        "/endpoints/{endpoint}",
-       "Deletes an endpoint with its backlog",
+       "Deletes an endpoint with its backlog and its log",
        "",
        delete_endpoint,
        {},
@@ -148,6 +133,24 @@ std::vector<Operation> all_operations() {
        pause_endpoint},
       {"resume", "POST", "/endpoints/{endpoint}/resume", "Makes it active, and its retries due",
        "Endpoint", resume_endpoint},
+      {"lock",
+       "POST",
+       "/endpoints/{endpoint}/lock",
+       "Keeps its customer from changing its state or its rate limit",
+       "Endpoint",
+       lock_endpoint,
+       {},
+       200,
+       false},
+      {"unlock",
+       "POST",
+       "/endpoints/{endpoint}/unlock",
+       "Takes that lock away",
+       "Endpoint",
+       unlock_endpoint,
+       {},
+       200,
+       false},
       {"secret", "GET", "/endpoints/{endpoint}/secret", "Shows its secret", "Secret", show_secret},
       {"rotate",
        "POST",
@@ -157,8 +160,13 @@ std::vector<Operation> all_operations() {
        rotate_secret,
        {secret,
         {"keepOld", Type::duration, "For how long the old secret signs too; by default 24h."}}},
-      {"test", "POST", "/endpoints/{endpoint}/test",
-       "Sends a test event at once, and shows the answer", "Attempt", test_endpoint},
+      {"test",
+       "POST",
+       "/endpoints/{endpoint}/test",
+       "Sends a test event at once, and shows the answer",
+       "Attempt",
+       test_endpoint,
+       {{"eventType", Type::text, "Sends the example of this type of the catalogue."}}},
       {"attempts",
        "GET",
        "/endpoints/{endpoint}/attempts",
@@ -166,6 +174,7 @@ std::vector<Operation> all_operations() {
        "Attempt[]",
        list_attempts,
        {{"outcome", Type::text, "Only `failed`: the deliveries that were given up."},
+        {"event", Type::text, "Only those of the events with this id, or else this type or key."},
         {"before", Type::number, "Only those with a lower id: the next page."},
         {"limit", Type::number, "How many; by default 50, at most 500."}}},
       {"attempt", "GET", "/endpoints/{endpoint}/attempts/{attempt}",
@@ -192,8 +201,38 @@ std::vector<Operation> all_operations() {
        "Makes a link to the customer's page",
        "Link",
        make_link,
-       {{"validFor", Type::duration, "When it expires; by default 1h."}},
+       {{"validFor", Type::duration, "When it expires; by default 1h."},
+        {"returnUrl", Type::text, "The page has a link back to this address."}},
        201,
+       false},
+      {"delete-customer",
+       "DELETE",
+       "",
+       "Deletes the endpoints of a customer, with their backlogs and logs, and its links",
+       "",
+       delete_customer,
+       {},
+       204,
+       false},
+      {"types",
+       "GET",
+       "/event-types",
+       "Lists the catalogue of event types",
+       "EventType[]",
+       list_event_types,
+       {},
+       200,
+       true,
+       false},
+      {"claim",
+       "",
+       "",
+       "Lets this environment send from this database, and no other",
+       "",
+       claim_database,
+       {},
+       200,
+       false,
        false},
   };
 }
@@ -218,32 +257,77 @@ Object fields_of_json(std::initializer_list<std::pair<std::string_view, Value>> 
 }
 
 async<Result<Value>> perform(const Operation& operation, Call call) {
-  if (!is_id(call.customer)) co_return refusal(400, "a customer has 1 to 200 bytes in one line");
+  if (operation.has_customer && !is_id(call.customer))
+    co_return refusal(400, "a customer has 1 to 200 bytes in one line");
   if (Result<void> fit = check_arguments(operation, call); !fit) co_return fit.error();
   const Result<void> ready = co_await call.service.prepare();
   if (!ready) co_return ready.error();
   const Result<std::shared_ptr<const Keyring>> keyring = co_await call.service.keyring();
   if (!keyring) co_return keyring.error();
-  Loaded loaded{std::move(call), **keyring};
+  UnitOfWork unit;
+  Loaded loaded{std::move(call), **keyring, {}, &unit};
+  const auto leave = [&unit](Exchange* caller) {
+    if (caller->unit == &unit) caller->unit = nullptr;
+  };
+  const std::unique_ptr<Exchange, decltype(leave)> joined(&loaded.caller, leave);
   if (operation.path.find("{endpoint}") != kNone) {
-    Result<std::vector<EndpointRow>> found = std::vector<EndpointRow>();
-    if (is_id(loaded.endpoint)) found = co_await endpoints_of(loaded);
+    const Result<void> found = co_await load_endpoint(loaded);
     if (!found) co_return found.error();
-    if (found->empty()) co_return refusal(404, "the customer has no such endpoint");
-    loaded.row = std::move(found->front());
   }
-  co_return co_await operation.run(loaded);
+  Result<Value> out = co_await operation.run(loaded);
+  // A refusal has changed nothing. On MySQL a rollback could deadlock those who wait for the turn.
+  if (loaded.caller.unit != &unit || (!out && out.error().status == 0)) co_return out;
+  const Result<void> committed = co_await unit.commit();
+  if (!committed) co_return committed.error();
+  co_return out;
 }
 
-async<Result<std::string>> customer_of_link(Service& service, Exchange& caller, std::string token) {
-  const Result<void> ready = co_await service.prepare();
-  if (!ready) co_return ready.error();
-  List params{to_hex(login::sha256(token)), stored_time(service.now())};
-  const Result<std::vector<List>> rows = co_await service.tables().read(
-      caller, "SELECT customer FROM {links} WHERE digest = $1 AND expires_at > $2",
-      std::move(params));
-  if (!rows) co_return rows.error();
-  co_return rows->empty() ? std::string() : rows->front()[0].to_text();
+async<Result<void>> load_endpoint(Loaded& call) {
+  Result<std::vector<EndpointRow>> found = std::vector<EndpointRow>();
+  if (is_id(call.endpoint)) found = co_await endpoints_of(call);
+  if (!found) co_return found.error();
+  if (found->empty()) co_return refusal(404, "the customer has no such endpoint");
+  call.row = std::move(found->front());
+  co_return Result<void>();
+}
+
+async<Result<void>> take_turn(Loaded& call) {
+  sql::Database& database = call.tables().database();
+  if (!call.caller.unit) {
+    durable::use_read_committed(*call.spare_unit, database);
+    call.caller.unit = call.spare_unit;
+  }
+  durable::Trip trip = call.tables().trip(call.caller);
+  trip.take_turn(call.tables().queue());
+  // SQLite has no such statement: its transactions take turns by themselves.
+  if (!trip.commands.empty()) {
+    const Result<std::vector<sql::Rows>> taken =
+        co_await sql::execute_all(call.caller, database, std::move(trip.commands));
+    if (!taken) co_return taken.error();
+  }
+  if (call.row) co_return co_await load_endpoint(call);
+  co_return Result<void>();
+}
+
+async<Result<void>> require_extension(Loaded& call) {
+  const Result<void> ready = co_await call.service.require_extension();
+  if (ready) co_return ready;
+  co_return refusal(409, call.by_customer ? "the sender does not offer this yet"
+                                          : "this cannot be stored: " + ready.error().message());
+}
+
+std::optional<Error> barred_by_lock(const Loaded& call, const EndpointRow& row, const char* what) {
+  if (!call.by_customer || !row.locked_by_operator) return std::nullopt;
+  return refusal(403, "the sender has locked the endpoint " + valid_utf8(row.id) +
+                          ", so only the sender can " + what);
+}
+
+Error locked_out(const EndpointRow& row) {
+  return {ErrorKind::denied, row.label() + ": " + row.fault, "add that key to encryptionKey"};
+}
+
+Value time_or_null(int64_t stored) {
+  return stored > 0 ? Value(durable::moment_of(stored)) : Value();
 }
 
 }  // namespace drom::webhooks

@@ -1,6 +1,7 @@
 #include "connectors/webhook/customers/service.hpp"
 
 #include "base/utf8.hpp"
+#include "connectors/webhook/customers/delivery.hpp"
 #include "machines/group_ledger.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "net/stream/connection.hpp"
@@ -14,6 +15,8 @@ namespace {
 constexpr size_t kAnswerBytesKept = 1024;
 constexpr size_t kIdleConnections = 256;
 constexpr size_t kUrlBytesMax = 2000;
+constexpr size_t kUnknownTypesMax = 100;
+constexpr milliseconds kExtendEvery = std::chrono::minutes(1);
 
 async<> stop_own_client(std::shared_ptr<http::HttpClient> client) { co_await client->stop(); }
 
@@ -24,7 +27,8 @@ Service::Service(Tables tables, Settings settings, BuildContext& context)
       settings_(std::move(settings)),
       shard_(context.shard()),
       queue_(settings_.queue),
-      client_(std::make_shared<http::HttpClient>(shard_.io, shard_.clock)) {
+      client_(std::make_shared<http::HttpClient>(shard_.io, shard_.clock)),
+      tokens_(context, client_) {
   client_->log_to(shard_.log);
   context.on_stop("webhooks " + tables_.name(),
                   [client = client_] { return stop_own_client(client); });
@@ -34,10 +38,35 @@ async<Result<void>> Service::prepare() {
   Result<void> ready = co_await time_.synchronize();
   if (prepared_ || !ready) co_return ready;
   ready =
-      co_await durable::prepare(tables_.database(), Tables::all(tables_.name()),
+      co_await durable::prepare(tables_.database(), Tables::required(tables_.name()),
                                 settings_.queue.create_table, Tables::init_command(tables_.name()));
+  if (ready) ready = co_await extend();
+  if (ready && unextended_ && !settings_.environment.empty()) {
+    ready = *unextended_;
+    ready.error().what = "the option environment needs a table, but " + ready.error().what;
+  }
   prepared_ = ready.ok();
   co_return ready;
+}
+
+async<Result<void>> Service::extend() {
+  extend_at_ = shard_.clock.steady() + kExtendEvery;
+  const Result<std::optional<Error>> lacks = co_await tables_.extend(settings_.queue.create_table);
+  if (!lacks) co_return lacks.error();
+  if (!std::exchange(unextended_, *lacks) && unextended_)
+    shard_.log.warn(tables_.queue(),
+                    "there are no logins, locks or several old secrets, and attempts lack their "
+                    "URL: " +
+                        unextended_->message());
+  endpoints_by_seq_ = {tables_.text(std::string(EndpointRow::kSelect) + "WHERE seq IN (")};
+  log_ = log_statement(tables_);
+  co_return Result<void>();
+}
+
+async<Result<void>> Service::require_extension() {
+  Result<void> done;
+  if (unextended_ && shard_.clock.steady() >= extend_at_) done = co_await extend();
+  co_return done&& unextended_ ? Result<void>(*unextended_) : done;
 }
 
 async<Result<std::shared_ptr<const Keyring>>> Service::keyring() {
@@ -51,27 +80,54 @@ async<Result<std::shared_ptr<const Keyring>>> Service::keyring() {
   co_return keyring_ = std::make_shared<Keyring>(std::move(*next));
 }
 
+Result<http::ClientOptions> Service::options_for(const http::Target& target) const {
+  http::ClientOptions options = settings_.client;
+  options.target = target;
+  options.target.public_only = settings_.public_only;
+  // Behind a proxy, this is the only check.
+  if (Result<void> allowed = net::check_written_address(options.target); !allowed)
+    return Error(ErrorKind::denied, allowed.error().what);
+  options.connections = {SIZE_MAX, SIZE_MAX, SIZE_MAX};
+  return options;
+}
+
+// A receiver can refuse a token before its time, so a new one gets a second try.
 async<Result<http::Response>> Service::exchange(const EndpointRow& endpoint, const Event& event,
                                                 const Headers& trace) {
   if (!endpoint.fault.empty())
     co_return Error(ErrorKind::denied, "the endpoint cannot be used: " + endpoint.fault);
-  http::ClientOptions options = settings_.client;
-  options.target = endpoint.target.target;
-  options.target.public_only = settings_.public_only;
-  // Behind a proxy, this is the only check.
-  if (Result<void> allowed = net::check_written_address(options.target); !allowed)
-    co_return Error(ErrorKind::denied, allowed.error().what);
-  const Counted posting(posting_);
-  options.connections = {SIZE_MAX, posting_ + kIdleConnections, SIZE_MAX};
+  const std::string_view token_url = login_field(endpoint.login, "tokenUrl");
+  if (token_url.empty()) co_return co_await send(endpoint, event, trace, "");
+  const Result<http::ClientOptions> rules = options_for(http::parse_url(token_url).value().target);
+  if (!rules) co_return rules.error();
+  const Result<credentials::Login> login = tokens_.of(endpoint.number, endpoint.login, *rules);
+  if (!login) co_return login.error();
+  for (bool last = false;; last = true) {
+    const Result<credentials::Credential> token =
+        co_await login->get(settings_.client.response_timeout);
+    if (!token) co_return token.error();
+    Result<http::Response> response = co_await send(endpoint, event, trace, token->secret);
+    if (last || !response || response->status != 401) co_return response;
+    const bool renewed = co_await login->replace(*token, settings_.client.response_timeout);
+    if (!renewed) co_return response;
+  }
+}
 
-  std::vector<std::string> keys = endpoint.keys;
-  if (endpoint.old_secret_until == 0 || stored_time(now()) < endpoint.old_secret_until)
-    keys.insert(keys.end(), endpoint.old_keys.begin(), endpoint.old_keys.end());
+async<Result<http::Response>> Service::send(const EndpointRow& endpoint, const Event& event,
+                                            const Headers& trace, std::string token) {
+  Result<http::ClientOptions> allowed = options_for(endpoint.target.target);
+  if (!allowed) co_return allowed.error();
+  http::ClientOptions& options = *allowed;
+  const Counted posting(posting_);
+  options.connections.total = posting_ + kIdleConnections;
+
   http::WireRequest request = http::begin_webhook(
-      endpoint.target, options.asks_proxy(), event.content, event.id, keys, shard_.clock.wall());
+      endpoint.target, options.asks_proxy(), event.content, event.id,
+      endpoint.keys_at(stored_time(now())), shard_.clock.wall(), settings_.names);
+  if (!token.empty()) http::append_header(request.head, "Authorization", "Bearer " + token);
   if (options.asks_proxy() && !options.proxy->authorization.empty())
     http::append_header(request.head, "Proxy-Authorization", options.proxy->authorization);
-  if (!event.type.empty()) http::append_header(request.head, "eventType", event.type);
+  if (!event.type.empty()) http::append_header(request.head, settings_.names.type, event.type);
   for (const std::string_view name : {kTraceparent, kTracestate})
     if (const Value* const value = trace.find(name))
       http::append_header(request.head, name, *value);
@@ -119,12 +175,12 @@ async<Attempt> Service::post(const EndpointRow& endpoint, const Event& event,
   co_return out;
 }
 
-async<Result<void>> Service::check_url(std::string url) {
+async<Result<void>> Service::check_url(std::string url, std::string field) {
   if (url.size() > kUrlBytesMax || !(url.starts_with("https://") || url.starts_with("http://")))
     co_return Error(ErrorKind::data,
-                    "url must begin with https:// or http://, and have up to 2,000 bytes");
+                    field + " must begin with https:// or http://, and have up to 2,000 bytes");
   Result<http::Url> parsed = http::parse_url(url);
-  if (!parsed) co_return Error(ErrorKind::data, "url: " + parsed.error().what);
+  if (!parsed) co_return Error(ErrorKind::data, field + ": " + parsed.error().what);
   if (!settings_.public_only) co_return Result<void>();
   const std::string& host = parsed->target.host;
   parsed->target.public_only = true;
@@ -139,8 +195,40 @@ async<Result<void>> Service::check_url(std::string url) {
                    return http::is_public_address(one.address());
                  });
   }
-  if (is_private) co_return Error(ErrorKind::data, "url: '" + host + "' is no public address");
+  if (is_private) co_return Error(ErrorKind::data, field + ": '" + host + "' is no public address");
   co_return Result<void>();
+}
+
+std::optional<Notice> Service::notice(const char* type, const EndpointRow& endpoint,
+                                      Object more) const {
+  const auto outbox = settings_.notices.find(type);
+  if (outbox == settings_.notices.end()) return std::nullopt;
+  Object body;
+  body.set("customer", endpoint.customer);
+  body.set("endpoint", endpoint.id);
+  body.set("url", shown_url(endpoint.url));
+  for (auto& [name, value] : more) body.set(name, std::move(value));
+  Notice out{outbox->second, Exchange(Message{std::move(body), {}})};
+  out.event.key = endpoint.customer;
+  out.event.message.headers.set("customer", endpoint.customer);
+  return out;
+}
+
+async<Result<void>> Service::write(const Notice& notice, UnitOfWork& unit) const {
+  Exchange member = notice.event.copy();
+  member.unit = &unit;
+  Scope scope{shard_.clock, shard_.log, shard_.rng, shard_.env, "", ""};
+  co_await run_one(*notice.outbox, member, scope);
+  co_return member.failed() ? Result<void>(*member.error) : Result<void>();
+}
+
+void Service::check_type(const std::string& type) {
+  if (settings_.catalogue.types().empty() || settings_.catalogue.find(type) ||
+      unknown_types_.size() >= kUnknownTypesMax || !unknown_types_.insert(type).second)
+    return;
+  shard_.log.warn(tables_.queue(), "the event type '" + type +
+                                       "' is not in the file of eventTypes, so customers cannot "
+                                       "choose it; it goes to the endpoints whose patterns fit");
 }
 
 std::string Service::new_row_id() { return ordered_id(stored_time(now()), ids_.next()); }

@@ -2,7 +2,14 @@
 // Event loop thread only.
 #pragma once
 
+#include <deque>
+#include <set>
+
+#include "connectors/webhook/customers/copy_guard.hpp"
 #include "connectors/webhook/customers/endpoint_row.hpp"
+#include "connectors/webhook/customers/event_types.hpp"
+#include "connectors/webhook/customers/health.hpp"
+#include "connectors/webhook/customers/receiver_login.hpp"
 #include "connectors/webhook/signed_request.hpp"
 #include "credentials/login.hpp"
 #include "durable/sql_queue.hpp"
@@ -11,17 +18,29 @@
 
 namespace drom::webhooks {
 
+// The types of the events for the bean's outbox.
+inline constexpr const char* kDisabledNotice = "endpoint.disabled";
+inline constexpr const char* kFailingNotice = "endpoint.failing";
+inline constexpr const char* kRecoveredNotice = "endpoint.recovered";
+inline constexpr const char* kGivenUpNotice = "delivery.failed";
+
+struct Notice {
+  Producer* outbox;
+  Exchange event;
+};
+
 struct Settings {
   durable::QueueOptions queue;
-  std::vector<milliseconds> schedule;  // the waits between attempts; at least one
-  milliseconds disable_after{0};       // 0: never
+  RetrySchedule schedule;
   milliseconds retention{0};
   int64_t endpoints_max = 0;  // of a customer
-  std::string portal_url;
+  std::string portal_url, environment;
+  EventCatalogue catalogue;
+  http::WebhookNames names;
   bool public_only = true;
   http::ClientOptions client;  // without a target
   credentials::Login encryption_key;
-  Producer* notices = nullptr;  // an outbox; can be null
+  std::map<std::string, Producer*> notices;  // the outbox, for each type that is asked for
 };
 
 // What goes to an endpoint.
@@ -48,22 +67,44 @@ class Service {
   const Shard& shard() const { return shard_; }
   const durable::QueueWriter& queue() const { return queue_; }
 
+  CopyGuard& guard() { return guard_; }
+  // These two follow Tables::is_extended(). The first is followed by a list of seq.
+  const durable::ListSql& endpoints_by_seq() const { return endpoints_by_seq_; }
+  const durable::ListSql& log() const { return log_; }
+  EndpointRow read_row(const List& columns, const Keyring& keyring) const {
+    return {columns, keyring, settings_.names};
+  }
+
   // By the database's clock, as are all times in the tables.
   WallTime now() const { return time_.now(); }
 
   // Creates or checks the tables, once, and keeps now() in step.
   async<Result<void>> prepare();
+  // For what needs the columns that release 0.3.0 lacks. Fails with the cure.
+  async<Result<void>> require_extension();
   // Follows the vault.
   async<Result<std::shared_ptr<const Keyring>>> keyring();
   // Signs and sends. `trace` has the headers of the trace.
   async<Attempt> post(const EndpointRow& endpoint, const Event& event, const Headers& trace);
   // Fails with `data` for a URL that is wrong, or leads to a private address now.
-  async<Result<void>> check_url(std::string url);
+  async<Result<void>> check_url(std::string url, std::string field = "url");
   std::string new_row_id();
 
+  // nullopt: the type is not asked for. `more` follows customer, endpoint and url in its body.
+  std::optional<Notice> notice(const char* type, const EndpointRow& endpoint, Object more) const;
+  async<Result<void>> write(const Notice& notice, UnitOfWork& unit) const;
+  // Warns once of a type that the catalogue lacks.
+  void check_type(const std::string& type);
+
   bool has_reader = false;  // the route that delivers was added
+  // Endpoints that were deleted here, each with the time by which its last request is logged.
+  std::deque<std::pair<SteadyTime, int64_t>> deleted;
 
  private:
+  async<Result<void>> extend();
+  Result<http::ClientOptions> options_for(const http::Target& target) const;
+  async<Result<http::Response>> send(const EndpointRow& endpoint, const Event& event,
+                                     const Headers& trace, std::string token);
   async<Result<http::Response>> exchange(const EndpointRow& endpoint, const Event& event,
                                          const Headers& trace);
 
@@ -74,6 +115,12 @@ class Service {
   durable::QueueWriter queue_;
   // Not the engine's: requests that hang must not use up the connections of routes.
   std::shared_ptr<http::HttpClient> client_;
+  ReceiverTokens tokens_;
+  CopyGuard guard_{tables_, settings_.environment, shard_.clock};
+  durable::ListSql endpoints_by_seq_, log_;
+  std::optional<Error> unextended_;
+  SteadyTime extend_at_{};
+  std::set<std::string> unknown_types_;
   size_t posting_ = 0;
   std::string key_words_;
   std::shared_ptr<const Keyring> keyring_ = std::make_shared<Keyring>();

@@ -2,12 +2,15 @@
 #include <sys/resource.h>
 
 #include "base/lazy_library.hpp"
+#include "base/text.hpp"
 #include "connectors/webhook/customers/service.hpp"
 #include "connectors/webhook/customers/stores.hpp"
 #include "durable/stores.hpp"
 #include "net/http/client/proxy_options.hpp"
+#include "net/http/wire/http_text.hpp"
 #include "net/stream/tls_options.hpp"
 #include "spi/step_support.hpp"
+#include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom::webhooks {
@@ -27,6 +30,7 @@ ConfigSpec service_spec() {
                            int64_t most) {
     return number_option(name, doc, fallback, least, most, OptionType::duration);
   };
+  const http::WebhookNames names;
   spec.options = {
       option("retrySchedule", OptionType::list,
              "The waits between the attempts of a delivery, each up to a fifth shorter by chance. "
@@ -38,15 +42,36 @@ ConfigSpec service_spec() {
       duration("retention", "How long attempts stay in the log, and can be sent again.", "30d", 1,
                kTenYearsMs),
       option("outbox", OptionType::text,
-             "The outbox that gets the event endpoint.disabled, in the transaction that disables.",
-             {}, "endpoint_events"),
+             "The outbox that gets the notices, each in the transaction that stores its cause.", {},
+             "endpoint_events"),
+      option("notices", OptionType::list,
+             "Which events the outbox gets, of endpoint.disabled, endpoint.failing, "
+             "endpoint.recovered and delivery.failed.",
+             kDisabledNotice),
+      option("eventTypes", OptionType::text,
+             "A JSON file with the types of the events, their descriptions and examples. "
+             "The page offers them, and the API takes no others.",
+             {}, "event-types.json"),
+      option("environment", OptionType::text,
+             "Names this installation. The database remembers the first name and its own, and a "
+             "process for which either differs sends nothing, so a restored copy stays silent.",
+             {}, "{{env:ENVIRONMENT}}"),
+      option("idHeader", OptionType::text, "The header with the id of the event.", names.id),
+      option("timestampHeader", OptionType::text, "The header with the time of the attempt.",
+             names.timestamp),
+      option("signatureHeader", OptionType::text, "The header with the signatures.",
+             names.signature),
+      option("typeHeader", OptionType::text, "The header with the type of the event.", names.type),
+      option("userAgent", OptionType::text, "The header User-Agent; by default drom/VERSION.", {},
+             "Shop-Webhooks/1.0"),
       option("portalUrl", OptionType::text,
              "Where customers reach the route with operation=portal; links begin with it.", {},
              "https://example.com/webhooks"),
-      secret("encryptionKey",
-             "Encrypts the secrets and headers of endpoints. Several, separated by spaces, while "
-             "one replaces the other; the first encrypts.",
-             "{{secret:webhook_key}}"),
+      secret(
+          "encryptionKey",
+          "Encrypts the secrets, logins and headers of endpoints. Several, separated by spaces, while "
+          "one replaces the other; the first encrypts.",
+          "{{secret:webhook_key}}"),
       number_option("maxEndpoints", "How many endpoints the API and the page let a customer have.",
                     "20", 1, 1000),
       number_option(
@@ -91,11 +116,67 @@ Result<void> read_schedule(const Config& config, Settings& out) {
     if (!wait || wait->count() < 1 || wait->count() > kTenYearsMs)
       return Error(ErrorKind::config, "retrySchedule cannot have '" + text + "'",
                    "write waits such as 5s,5m,2h");
-    out.schedule.push_back(*wait);
+    out.schedule.waits.push_back(*wait);
   }
-  if (out.schedule.empty())
+  if (out.schedule.waits.empty())
     return Error(ErrorKind::config, "retrySchedule needs at least one wait");
   return {};
+}
+
+Result<void> read_names(const Config& config, http::WebhookNames& out) {
+  std::set<std::string> seen{"authorization", "traceparent", "tracestate"};
+  for (const auto& [option, name] :
+       {std::pair("idHeader", &out.id), std::pair("timestampHeader", &out.timestamp),
+        std::pair("signatureHeader", &out.signature), std::pair("typeHeader", &out.type)}) {
+    const bool usual = iequals(*name, config.text(option));
+    *name = config.text(option);
+    if (!http::is_token(*name) || !seen.insert(ascii_lower(*name)).second ||
+        (!usual && http::is_own_header(*name)))
+      return Error(
+          ErrorKind::config, std::string(option) + " cannot be '" + *name + "'",
+          "choose a name of letters, digits and dashes that the request has no other use for");
+  }
+  out.agent = config.text("userAgent");
+  if (has_header_injection(out.agent))
+    return Error(ErrorKind::config, "userAgent must be one line");
+  return {};
+}
+
+Result<void> read_notices(const Config& config, BuildContext& context, Settings& out) {
+  const std::vector<std::string> known{kDisabledNotice, kFailingNotice, kRecoveredNotice,
+                                       kGivenUpNotice};
+  if (!config.given("outbox"))
+    return config.given("notices")
+               ? Error(ErrorKind::config, "notices need an outbox", "set the option outbox")
+               : Result<void>();
+  const Location where = config.where("outbox");
+  for (const std::string& type : config.list("notices")) {
+    if (std::ranges::count(known, type) == 0)
+      return Error(ErrorKind::config, "there is no notice '" + type + "'",
+                   did_you_mean(type, known));
+    if (Producer* const outbox =
+            context.producer("outbox:" + config.text("outbox"),
+                             {option_text("dataSource", "#" + out.queue.database->name(), where),
+                              option_text("type", type, where)},
+                             where))
+      out.notices[type] = outbox;
+  }
+  return {};
+}
+
+// `drom ddl` prints all, but the tables of release 0.3.0 pass `drom doctor`.
+void add_checks(const Tables& tables, const Settings& settings, const Location& where,
+                BuildContext& context) {
+  const auto needs_of = [&](const std::vector<sql::Table>& some) {
+    return durable::table_needs(tables.database(), some, settings.queue.create_table,
+                                Tables::init_command(tables.name()));
+  };
+  std::vector<sql::TableNeed> needs = needs_of(Tables::all(tables.name()));
+  const std::vector<sql::TableNeed> required = needs_of(Tables::required(tables.name()));
+  for (size_t i = 0; i < required.size(); ++i) needs[i].columns = required[i].columns;
+  needs.back().optional = settings.environment.empty();
+  sql::add_table_check(context, tables.database(), "webhooks " + tables.name(), where,
+                       std::move(needs));
 }
 
 // Each request needs a socket, and many systems begin with a limit of 1024 open files.
@@ -126,12 +207,17 @@ Result<void> make_service(const std::string& name, const Config& config, BuildCo
                     .consumers = places_for(config, context),
                     .consumers_option = "maxInFlight"};
   for (const Result<void>& read :
-       {read_schedule(config, settings), read_client(config, settings.client)})
+       {read_schedule(config, settings), read_client(config, settings.client),
+        read_names(config, settings.names), read_notices(config, context, settings)})
     if (!read) return read;
-  settings.disable_after = config.duration("disableAfter");
+  settings.schedule.disable_after = config.duration("disableAfter");
   settings.retention = config.duration("retention");
   settings.endpoints_max = config.integer("maxEndpoints");
   settings.portal_url = config.text("portalUrl");
+  settings.environment = config.text("environment");
+  Result<EventCatalogue> catalogue = EventCatalogue::read(config);
+  if (!catalogue) return catalogue.error();
+  settings.catalogue = std::move(*catalogue);
   settings.public_only = !config.flag("allowPrivateAddresses");
   if (const Result<Keyring> keys = Keyring::of(config.text("encryptionKey"));
       !keys && context.will_start())
@@ -140,14 +226,7 @@ Result<void> make_service(const std::string& name, const Config& config, BuildCo
       config, context, {.password = "encryptionKey", .provider = nullptr}, {});
   if (!key) return key.error();
   settings.encryption_key = std::move(*key);
-  if (const Location where = config.where("outbox"); config.given("outbox"))
-    settings.notices =
-        context.producer("outbox:" + config.text("outbox"),
-                         {option_text("dataSource", "#" + (*database)->name(), where),
-                          option_text("type", "endpoint.disabled", where)},
-                         where);
-  durable::add_tables_check(context, **database, Tables::all(name), settings.queue.create_table,
-                            Tables::init_command(name), "webhooks " + name, config.where());
+  add_checks(tables, settings, config.where(), context);
   durable::add_store(context, **database, tables.queue());
   add_stores(context, tables);
   context.registry().bind(

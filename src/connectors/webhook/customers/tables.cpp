@@ -1,10 +1,56 @@
 #include "connectors/webhook/customers/tables.hpp"
 
+#include <map>
+
+#include "base/text.hpp"
 #include "durable/lines.hpp"
 #include "durable/work_support.hpp"
 #include "sql/checkup/row_security.hpp"
+#include "sql/dialect/catalog.hpp"
 
 namespace drom::webhooks {
+namespace {
+
+struct LaterColumn {
+  const char *table, *name, *type;
+};
+constexpr LaterColumn kLaterColumns[] = {{"endpoints", "login", "{long}"},
+                                         {"endpoints", "older_secrets", "{long}"},
+                                         {"endpoints", "locked", "integer"},
+                                         {"attempts", "url", "{long}"},
+                                         {"links", "return_url", "{long}"}};
+
+sql::Table home_table(const std::string& name) {
+  return {
+      .name = "drom_" + name + "_home",
+      .columns = {"id integer NOT NULL", "environment {long} NOT NULL", "place {long} NOT NULL"},
+      .primary_key = "id"};
+}
+
+// The statements that add what is missing.
+async<Result<std::vector<std::string>>> missing_in(const Tables& tables) {
+  const sql::Syntax& syntax = tables.syntax();
+  std::vector<std::string> out;
+  std::map<std::string, sql::CatalogTable> found;
+  for (const LaterColumn& column : kLaterColumns) {
+    const std::string table = tables.table(column.table);
+    if (!found.contains(table)) {
+      Result<sql::CatalogTable> one = co_await sql::read_catalog(tables.database(), table);
+      if (!one) co_return one.error();
+      found[table] = std::move(*one);
+    }
+    if (!found[table].find(column.name))
+      out.push_back("ALTER TABLE " + table + " ADD " + column.name + " " +
+                    sql::fill_types(syntax.stores, column.type) + ";\n");
+  }
+  const Result<bool> home = co_await sql::table_exists(tables.database(), tables.table("home"),
+                                                       tables.table("endpoints"));
+  if (!home) co_return home.error();
+  if (!*home) out.push_back(sql::table_ddl(syntax, home_table(tables.name())));
+  co_return out;
+}
+
+}  // namespace
 
 Tables::Tables(sql::Database& database, std::string name)
     : database_(database), syntax_(sql::Syntax::of(database.dialect())), name_(std::move(name)) {}
@@ -19,6 +65,40 @@ Result<void> Tables::check_name(const std::string& name) {
 }
 
 std::vector<sql::Table> Tables::all(const std::string& name) {
+  std::vector<sql::Table> out = required(name);
+  for (const LaterColumn& column : kLaterColumns)
+    std::ranges::find(out, "drom_" + name + "_" + column.table, &sql::Table::name)
+        ->columns.push_back(std::string(column.name) + " " + column.type);
+  out.push_back(home_table(name));
+  return out;
+}
+
+// A statement can fail because another process was faster, so only the catalog counts.
+async<Result<std::optional<Error>>> Tables::extend(bool create) {
+  Result<std::vector<std::string>> missing = co_await missing_in(*this);
+  std::optional<Error> failure;
+  while (create && missing && !missing->empty()) {
+    Result<void> done;
+    for (size_t i = 0; done && i < missing->size(); ++i)
+      done = co_await database_.script((*missing)[i]);
+    const size_t before = missing->size();
+    missing = co_await missing_in(*this);
+    if (!done) failure = done.error();
+    create = missing && missing->size() < before;
+  }
+  if (!missing) co_return missing.error();
+  extended_ = missing->empty();
+  if (extended_) co_return std::optional<Error>();
+  std::string statements = separated(*missing, "");
+  std::ranges::replace(statements, '\n', ' ');
+  co_return std::optional(Error(failure && !failure->refused() ? failure->kind : ErrorKind::config,
+                                "the tables of " + name_ + " are those of release 0.3.0" +
+                                    (failure ? ", and cannot be changed: " + failure->what : ""),
+                                "let their owner run `" + init_command(name_) +
+                                    " --url URL --apply`, or this: " + statements));
+}
+
+std::vector<sql::Table> Tables::required(const std::string& name) {
   std::vector<sql::Table> out = {
       {.name = "drom_" + name + "_endpoints",
        .columns =
@@ -52,10 +132,14 @@ std::vector<sql::Table> Tables::all(const std::string& name) {
 std::string Tables::queue() const { return std::string(durable::kLinesPrefix) + name_; }
 
 std::string Tables::text(std::string pattern) const {
+  for (const LaterColumn& column : kLaterColumns)
+    pattern = sql::fill(std::move(pattern),
+                        {{std::string("?") + column.name, extended_ ? column.name : "NULL"}});
   return durable::statement(syntax_, std::move(pattern),
                             {{"endpoints", table("endpoints")},
                              {"attempts", table("attempts")},
-                             {"links", table("links")}});
+                             {"links", table("links")},
+                             {"home", table("home")}});
 }
 
 durable::Trip Tables::trip(const Exchange& caller) const {

@@ -1,5 +1,5 @@
 // The tables of one bean drom.webhooks. That of the endpoints is a public contract
-// (docs/guide/webhooks.md). Times are milliseconds since 1970. Event loop thread only.
+// (docs/guide/customer-webhooks.md). Times are milliseconds since 1970. Event loop thread only.
 #pragma once
 
 #include "durable/batch_sql.hpp"
@@ -16,6 +16,8 @@ class Tables {
   static Result<void> check_name(const std::string& name);
   // With those of the durable queue.
   static std::vector<sql::Table> all(const std::string& name);
+  // The same without the columns and the table that release 0.3.0 lacks.
+  static std::vector<sql::Table> required(const std::string& name);
   static std::string init_command(const std::string& name) {
     return "drom webhooks init --name " + name;
   }
@@ -25,8 +27,13 @@ class Tables {
   const std::string& name() const { return name_; }
   std::string queue() const;
   std::string table(const char* kind) const { return "drom_" + name_ + "_" + kind; }
-  // durable::statement(), with the words {endpoints}, {attempts} and {links}.
+  // durable::statement(), with the words {endpoints}, {attempts}, {links} and {home}. A column
+  // that is not required is read as {?name}.
   std::string text(std::string pattern) const;
+
+  // Looks for what is not required, and with `create` adds it. Returns why it is missing, if it is.
+  async<Result<std::optional<Error>>> extend(bool create);
+  bool is_extended() const { return extended_; }
 
   // These join the unit of work of `caller`, if it has one.
   durable::Trip trip(const Exchange& caller) const;
@@ -42,6 +49,7 @@ class Tables {
   sql::Database& database_;
   const sql::Syntax& syntax_;
   std::string name_;
+  bool extended_ = false;
 };
 
 inline int64_t stored_time(WallTime time) { return time.time_since_epoch() / milliseconds(1); }

@@ -1,6 +1,7 @@
 #include "connectors/webhook/customers/upkeep.hpp"
 
 #include "base/text.hpp"
+#include "connectors/webhook/customers/erasure.hpp"
 
 namespace drom::webhooks {
 namespace {
@@ -9,6 +10,7 @@ constexpr int64_t kRowsPerStep = 1000;
 constexpr milliseconds kTidyEvery{10'000};
 constexpr milliseconds kTidyAgain{10};
 constexpr milliseconds kSealEvery = std::chrono::hours(1);
+constexpr milliseconds kSweepEvery = std::chrono::hours(1);
 constexpr milliseconds kUpkeepStop{2000};
 
 }  // namespace
@@ -60,18 +62,16 @@ async<Result<milliseconds>> Upkeep::do_chores() {
 async<Result<void>> Upkeep::run(Chore& chore) {
   const Shard& shard = service_.shard();
   UnitOfWork unit;
-  // A program's own Database need not have isolation levels.
-  if (dynamic_cast<sql::Driver*>(&tables_.database())) unit.isolation = Isolation::read_committed;
-  Exchange member = chore.notice ? chore.notice->copy() : Exchange();
+  durable::use_read_committed(unit, tables_.database());
+  Exchange member;
   member.unit = &unit;
   const Result<std::vector<sql::Rows>> done =
       co_await sql::execute_all(member, tables_.database(), chore.commands);
   if (!done) co_return done.error();
   const bool changed = done->front().affected > 0;
-  if (Producer* const outbox = service_.settings().notices; outbox && chore.notice && changed) {
-    Scope scope{shard.clock, shard.log, shard.rng, shard.env, "", ""};
-    co_await run_one(*outbox, member, scope);
-    if (member.failed()) co_return *member.error;
+  if (chore.notice && changed) {
+    const Result<void> written = co_await service_.write(*chore.notice, unit);
+    if (!written) co_return written;
   }
   const Result<void> committed = co_await unit.commit();
   if (!committed) co_return committed;
@@ -81,14 +81,59 @@ async<Result<void>> Upkeep::run(Chore& chore) {
 }
 
 async<Result<milliseconds>> Upkeep::tidy() {
-  const Result<void> ready = co_await service_.prepare();
+  Result<void> ready = co_await service_.prepare();
+  if (ready) ready = co_await guard();
   if (!ready) co_return ready.error();
   const Result<bool> more_old = co_await purge();
   if (!more_old) co_return more_old.error();
   const Result<bool> more_plain = co_await seal();
   if (!more_plain) co_return more_plain.error();
-  co_return *more_old || *more_plain ? kTidyAgain
-                                     : std::min(kTidyEvery, service_.settings().retention);
+  const Result<bool> more_left = co_await sweep();
+  if (!more_left) co_return more_left.error();
+  co_return *more_old || *more_plain || *more_left
+      ? kTidyAgain
+      : std::min(kTidyEvery, service_.settings().retention);
+}
+
+async<Result<void>> Upkeep::guard() {
+  // The start has warned of tables that lack columns.
+  [[maybe_unused]] const Result<void> extended = co_await service_.require_extension();
+  Exchange nobody;
+  const Result<void> checked = co_await service_.guard().check(nobody);
+  const std::string& objection = service_.guard().objection();
+  if (std::exchange(objection_, objection) != objection && !objection.empty())
+    service_.shard().log.error(tables_.queue(), objection);
+  co_return checked;
+}
+
+// Erases the logs of deleted endpoints: of those that this process knows of, or else one step of a
+// pass over the whole log, at the start and each hour.
+async<Result<bool>> Upkeep::sweep() {
+  const SteadyTime now = service_.shard().clock.steady();
+  const bool known = !service_.deleted.empty() && service_.deleted.front().first <= now;
+  if (!known && now < sweep_at_) co_return false;
+  Exchange nobody;
+  List suspects;
+  if (known) {
+    suspects.emplace_back(service_.deleted.front().second);
+  } else {
+    const Result<std::map<int64_t, std::string>> logged =
+        co_await logged_endpoints(tables_, nobody, swept_up_to_);
+    if (!logged) co_return logged.error();
+    for (const auto& [endpoint, customer] : *logged) suspects.emplace_back(endpoint);
+  }
+  const Result<std::vector<int64_t>> gone = co_await deleted_among(tables_, nobody, suspects);
+  if (!gone) co_return gone.error();
+  for (const int64_t endpoint : *gone) {
+    Result<bool> all = co_await erase_backlog(tables_, nobody, endpoint, kRowsPerStep);
+    if (all && *all) all = co_await erase_log(tables_, nobody, endpoint, kRowsPerStep);
+    if (!all) co_return all;
+    if (!*all) co_return true;
+  }
+  if (known) service_.deleted.pop_front();
+  if (!known) swept_up_to_ = suspects.empty() ? 0 : sql::integer(suspects.back());
+  if (suspects.empty()) sweep_at_ = now + kSweepEvery;
+  co_return !suspects.empty();
 }
 
 // Attempts are logged nearly in the order of their times, so these need no index.
@@ -140,7 +185,7 @@ async<Result<bool>> Upkeep::seal() {
   if (!rows) co_return rows.error();
   int64_t locked = 0;
   for (const List& columns : *rows) {
-    const EndpointRow row(columns, keyring);
+    const EndpointRow row = service_.read_row(columns, keyring);
     if (row.locked) ++locked;
     // A transaction for each row, which cannot deadlock with one of the application.
     if (std::vector<sql::Command> writes = row.seal(tables_, keyring, true); !writes.empty()) {

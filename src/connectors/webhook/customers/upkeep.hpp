@@ -18,7 +18,7 @@ class Upkeep {
   struct Chore {
     std::vector<sql::Command> commands;  // one transaction
     // For the outbox and the log, if the first command has changed a row.
-    std::optional<Exchange> notice = {};
+    std::optional<Notice> notice = {};
     std::string warning = {};
     std::function<void()> done = nullptr;
   };
@@ -33,6 +33,8 @@ class Upkeep {
   async<Result<milliseconds>> tidy();
   async<Result<bool>> purge();
   async<Result<bool>> seal();
+  async<Result<bool>> sweep();
+  async<Result<void>> guard();
 
   Service& service_;
   const Tables& tables_;
@@ -41,7 +43,9 @@ class Upkeep {
   TaskGroup tasks_;
   std::string sealed_with_;  // Keyring::prefix() of the latest pass over the endpoints
   int64_t sealed_up_to_ = 0, sealed_ = 0;
-  SteadyTime seal_at_{};
+  SteadyTime seal_at_{}, sweep_at_{};
+  int64_t swept_up_to_ = 0;
+  std::string objection_;  // as last logged
 };
 
 }  // namespace drom::webhooks

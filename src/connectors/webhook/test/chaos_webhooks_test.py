@@ -1,4 +1,6 @@
-"""Kills and freezes processes that deliver webhooks, while endpoints fail, pause, move, come and go. Then checks what each has got."""
+"""Kills and freezes processes that deliver webhooks, while endpoints fail, refuse some keys, pause, move, come and go.
+
+Then checks what each has got."""
 import argparse
 import collections
 import concurrent.futures
@@ -8,14 +10,19 @@ import os
 import random
 import signal
 import sys
+import tempfile
 import time
+import unittest
 
 import stalls
 from customer_rig import Rig
 from durable_nodes import SERVERS, Node, available
+from releases import released_program
 from rig import SLOWDOWN, poll, slowed
 
-CUSTOMERS, KEYS, NODES = 6, 3, 2
+CUSTOMERS, NODES = 6, 2
+KEYS, REFUSED_KEY = ("3", "5", "7"), "3"  # 3 and 5 share a lane
+REFUSALS = (422, 501, 504)
 SET_ASIDE_MAX = 3
 OPTIONS = 'retrySchedule: "' + "20ms," * 20 + '1h", lease: "{{lease}}"'
 
@@ -52,13 +59,18 @@ class Campaign:
     def __init__(self, rig, dice):
         self.rig, self.dice, self.numbers = rig, dice, itertools.count(1)
         self.owed, self.got, self.sick, self.ended = {}, collections.defaultdict(list), set(), set()
+        self.picky = True
         for customer in [*range(CUSTOMERS)] * 2:
             self.add(f"c{customer}")
 
     def serve(self, endpoint):
         """Returns a new URL of it."""
+        refusal = self.dice.choice((None, *REFUSALS))
+
         def answer(handler, body):
             time.sleep(random.uniform(0, 0.01))
+            if refusal and self.picky and json.loads(body).split(".")[1] == REFUSED_KEY:
+                return refusal
             if endpoint in self.sick or random.random() < 0.05:
                 return random.choice((400, 500, 503))
             self.got[endpoint].append((handler.headers["webhook-id"], json.loads(body)))
@@ -97,7 +109,7 @@ class Campaign:
     def write(self):
         events = []
         for _ in range(12):
-            customer, key = f"c{self.dice.randrange(CUSTOMERS)}", f"k{self.dice.randrange(KEYS)}"
+            customer, key = f"c{self.dice.randrange(CUSTOMERS)}", self.dice.choice(KEYS)
             events.append((customer, key, "t", f"{customer}.{key}.{next(self.numbers)}"))
         self.rig.insert_events(events)
         for customer, _, _, event in events:
@@ -131,6 +143,15 @@ class Campaign:
                 assert one["error"].startswith("set aside") and len(passed) <= SET_ASIDE_MAX, (one, passed)
                 rig.drom("dlq", "retry", "--store", one["store"], "--id", one["id"])
 
+        def held_up():
+            """The events that have not arrived, although their keys are not refused. Only these keys get their retries early."""
+            revive()
+            others = "".join(f" AND last_error NOT LIKE '%answered {status}%'" for status in REFUSALS)
+            rig.sql("UPDATE drom_timer SET due_at = created_at + 1 WHERE blocks IS NOT NULL AND owner IS NULL AND failures > 20 AND "
+                    "due_at < 400000000000000" + others)
+            return [(endpoint, event) for endpoint in set(self.owed) - self.ended
+                    for event in self.owed[endpoint] - {event for _, event in self.got[endpoint]} if event.split(".")[1] != REFUSED_KEY]
+
         def drained():
             revive()
             retried = rig.drom("dlq", "retry", "--all", "--state", "retrying", "--store", "deliveries:hooks")  # the hour
@@ -141,6 +162,8 @@ class Campaign:
             items = rig.drom("dlq", "list", "--state", "dead"), rig.drom("timers", "list", "--limit", "10"), rig.drom("status")
             return f"all is delivered; {rig.count('drom_timer')} deliveries are left:\n" + "".join(one.stdout for one in items)
 
+        rig.until(lambda: not held_up(), lambda: f"the other keys pass the refused one; these wait: {held_up()}", 0.3)
+        self.picky = False
         rig.until(drained, left, 0.3)
         self.hold_up(status)
         rig.until(drained, left, 0.3)
@@ -149,10 +172,14 @@ class Campaign:
         return check(self.owed, self.got, self.ended, passed)
 
 
-def run(options, kind):
+def run(options, kind, release=None):
+    """With `release`, the second process is that program."""
     began, dice = time.monotonic(), random.Random(options.seed)
     with Rig(options.program, kind, hooks=OPTIONS) as rig:
-        nodes = [rig.start(lease=options.lease)] + [Node(rig, lease=options.lease) for _ in range(NODES - 1)]
+        nodes = [rig.start(lease=options.lease)]
+        rig.program = release or options.program
+        nodes += [Node(rig, lease=options.lease) for _ in range(NODES - 1)]
+        rig.program = options.program
         campaign = Campaign(rig, dice)
         for kill in range(options.kills):
             before = campaign.arrivals()
@@ -170,7 +197,7 @@ def run(options, kind):
         for node in nodes:
             node.kill()
         found = campaign.finish(rig.start(*stalls.OPTIONS, lease="3s"))
-    print(f"{kind}, seed {options.seed}: {options.kills + NODES} kills in {time.monotonic() - began:.0f} s, "
+    print(f"{kind}{' beside 0.3.0' * bool(release)}, seed {options.seed}: {options.kills + NODES} kills in {time.monotonic() - began:.0f} s, "
           f"{sum(map(len, campaign.got.values()))} deliveries in {campaign.arrivals()} requests; violations: {found or 0}", flush=True)
     return not found
 
@@ -184,8 +211,13 @@ def main():
     parser.add_argument("--lease", default=slowed(400))
     options = parser.parse_args()
     check_the_checker()
-    with concurrent.futures.ThreadPoolExecutor() as pool:  # each waits for leases much of its time
-        return 0 if all(list(pool.map(lambda kind: run(options, kind), options.store or filter(available, SERVERS)))) else 1
+    runs = [(kind,) for kind in options.store or filter(available, SERVERS)]
+    with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor() as pool:  # each waits for leases much of its time
+        try:
+            runs += [("postgres", released_program("0.3.0", folder))] * (("postgres",) in runs)
+        except unittest.SkipTest as reason:
+            print(f"skipped: {reason}")
+        return 0 if all(list(pool.map(lambda arguments: run(options, *arguments), runs))) else 1
 
 
 if __name__ == "__main__":

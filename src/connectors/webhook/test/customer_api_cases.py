@@ -40,8 +40,8 @@ class Api(Case):
         document = self.rig.ask("GET", "/hooks/api/openapi.json")[1]
         validate(document)
         operations = [(method.upper(), path.removeprefix("/customers/{customer}"))
-                      for path, methods in document["paths"].items() for method in methods]
-        self.assertEqual(len(operations), 15)
+                      for path, methods in document["paths"].items() for method in methods if path != "/event-types"]
+        self.assertEqual(len(operations), 18)
         state = "SELECT * FROM drom_hooks_endpoints", "SELECT * FROM drom_hooks_attempts", "SELECT * FROM drom_timer"
         before = [self.rig.sql(query) for query in state]
         for method, pattern in operations:
@@ -92,7 +92,7 @@ class Api(Case):
         routes = self.rig.folder / "routes.yaml"
 
         def command(*words, code=0):
-            done = subprocess.run([PROGRAM, "webhooks", *words, "--routes", routes], capture_output=True, text=True, check=False)
+            done = self.rig.command(*words)
             self.assertEqual(done.returncode, code, done.stderr)
             return done.stdout + done.stderr
 

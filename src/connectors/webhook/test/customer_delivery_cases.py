@@ -4,6 +4,7 @@ import os
 import threading
 import unittest
 
+from customer_receiver_cases import Receivers
 from customer_rig import SECRET, Rig
 from durable_nodes import available
 from standardwebhooks import Webhook, WebhookVerificationError
@@ -13,6 +14,8 @@ KEY = "a-key-of-these-tests-with-32-letters"
 BEANS = {"hooks": f'retrySchedule: "50ms,50ms", outbox: notices, encryptionKey: {KEY}',
          "patient": 'retrySchedule: "50ms,1h"',
          "strict": 'retrySchedule: "50ms,1h", disableAfter: 10ms, outbox: notices',
+         "telling": 'retrySchedule: "50ms,50ms", outbox: notices, notices: [endpoint.failing, endpoint.recovered, delivery.failed], '
+                    "maxEndpoints: 3, environment: live",
          "brief": "retention: 200ms"}
 ROUTES = """
 - from:
@@ -25,7 +28,7 @@ ROUTES = """
 """
 
 
-class Deliveries:
+class Deliveries(Receivers):
     kind = ""
 
     @classmethod

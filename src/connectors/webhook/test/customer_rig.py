@@ -2,6 +2,7 @@
 import base64
 import collections
 import json
+import subprocess
 import time
 import urllib.error
 import urllib.request
@@ -66,10 +67,14 @@ class Rig(Cluster):
         except urllib.error.HTTPError as refusal:
             return refusal.code, json.loads(refusal.read())
 
+    def command(self, *words):
+        return subprocess.run([self.program, "webhooks", *words, "--routes", self.folder / "routes.yaml"],
+                              capture_output=True, text=True, check=False)
+
     def insert_events(self, events, bean="hooks"):
         """Each is customer, key, type and payload."""
         column = {"mysql": "`key`", "sqlserver": "[key]"}.get(self.kind, "key")
-        rows = [f"""('{key}', '{kind}', '{json.dumps(payload)}', '{{"customer": "{customer}"}}')"""
+        rows = [f"""({"N" * (self.kind == "sqlserver")}'{key}', '{kind}', '{json.dumps(payload)}', '{{"customer": "{customer}"}}')"""
                 for customer, key, kind, payload in events]
         for first in range(0, len(rows), 500):
             self.sql(f"INSERT INTO outbox_{bean} ({column}, type, payload, headers) VALUES {', '.join(rows[first:first + 500])}")

@@ -68,6 +68,7 @@ constexpr CatalogSql kMysqlCatalog = {
     .own_tables =
         "SELECT DISTINCT if(table_schema = database(), '', table_schema), table_name FROM "
         "information_schema.columns WHERE (column_name = 'payload_bytes' AND privileges LIKE '%select%') OR table_name = 'drom_lease'",
+    .own_name = "database()",
     .explain = explain_plainly,
     .lacks_setting = "",
     .all_columns =

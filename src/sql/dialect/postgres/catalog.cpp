@@ -96,6 +96,7 @@ constexpr CatalogSql kPostgresCatalog = {
         "'p') AND NOT c.relispartition AND c.relpersistence <> 't' AND has_schema_privilege(n.oid, 'USAGE') AND "
         "has_table_privilege(c.oid, 'SELECT') AND (left(c.relname, 5) = 'drom_' OR EXISTS (SELECT 1 FROM "
         "pg_attribute WHERE attrelid = c.oid AND attname = 'payload_bytes'))",
+    .own_name = "current_database()::text",
     .explain = explain_verbose,
     .lacks_setting = "",
     .all_columns =

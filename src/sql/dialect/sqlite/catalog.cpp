@@ -63,6 +63,7 @@ constexpr CatalogSql kSqliteCatalog = {
     .no_such_table = "",
     .ignores_case = true,
     .own_tables = "",
+    .own_name = "(SELECT file FROM pragma_database_list WHERE name = 'main')",
     .explain = explain_plainly,
     .lacks_setting = "",
     .all_columns =
