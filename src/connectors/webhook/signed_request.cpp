@@ -56,6 +56,7 @@ WireRequest begin_webhook(const Url& url, bool whole_url, WebhookBody body, cons
                           const std::vector<std::string>& keys, WallTime now) {
   WireRequest out;
   out.body = std::move(body.body);
+  out.status_decides = true;
   const std::string timestamp =
       std::to_string(std::chrono::floor<std::chrono::seconds>(now).time_since_epoch().count());
   const std::string host = url.target.authority();

@@ -23,7 +23,7 @@
 namespace drom::http {
 namespace {
 
-constexpr size_t kAnswerMax = 64 * 1024;  // the response body is unused
+constexpr size_t kAnswerMax = 64 * 1024;  // a longer body is dropped with its connection
 constexpr std::string_view kAlwaysSent[] = {"traceparent", "tracestate", "eventType"};
 
 struct WebhookOptions {

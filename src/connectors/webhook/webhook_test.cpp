@@ -1,8 +1,12 @@
 #include <gtest/gtest.h>
 
+#include <boost/asio/read.hpp>
+
 #include "drom/app.hpp"
 #include "login/webhook_signature.hpp"
+#include "rt/real_clock.hpp"
 #include "support/endpoints.hpp"
+#include "support/gzip.hpp"
 #include "support/scripted_server.hpp"
 
 namespace drom::http {
@@ -70,9 +74,9 @@ class Webhook : public ::testing::Test {
     ASSERT_TRUE(made) << made.error().message();
     producer = std::move(*made);
   }
-  Exchange send(std::string id = "e-1") {
+  Exchange send(std::string id = "e-1", std::string body = "{\"a\":1}") {
     Exchange exchange;
-    exchange.message.body = Value("{\"a\":1}");
+    exchange.message.body = Value(std::move(body));
     exchange.message.headers.set("outbox.eventId", Value(std::move(id)));
     exchange.message.headers.set("eventType", Value("order.created"));
     Batch batch;
@@ -90,6 +94,7 @@ class Webhook : public ::testing::Test {
   }
 
   Harness harness;
+  std::unique_ptr<Clock> real_clock = make_real_clock(harness.io());
   std::unique_ptr<ScriptedServer> server;
   std::unique_ptr<Endpoint> endpoint;
   std::unique_ptr<Producer> producer;
@@ -171,6 +176,62 @@ TEST_F(Webhook, AFaultOfTheUrlOrTheSecretIsDeniedWithItsCureUntilItEnds) {
     EXPECT_NE(out.error->hint.find(cure), std::string::npos) << status;
   }
   EXPECT_TRUE(send().running());
+}
+
+TEST_F(Webhook, OnlyTheStatusDecides) {
+  const std::string rests[] = {"Content-Length: 70000\r\n\r\n" + std::string(70'000, 'x'),
+                               "Content-Length: 1\r\nContent-Length: 2\r\n\r\nok",
+                               "Transfer-Encoding: odd\r\n\r\n",
+                               "Transfer-Encoding: chunked\r\n\r\nno chunks\r\n",
+                               "no colon\r\n\r\n",
+                               "Content-Length: 9\r\n\r\nstalls",
+                               "X-Stalls: in the he"};
+  std::vector<std::string> script;
+  for (const std::string& rest : rests) {
+    script.push_back("HTTP/1.1 200\r\n" + rest);
+    script.push_back("HTTP/1.1 429\r\nRetry-After: 7\r\n" + rest);
+  }
+  serve(script, {{"timeout", "1s"}});
+  for (const std::string& rest : rests) {
+    EXPECT_TRUE(send().running()) << rest.substr(0, 50);
+    const Exchange refused = send();
+    ASSERT_TRUE(refused.failed()) << rest.substr(0, 50);
+    EXPECT_EQ(refused.error->retry_after, std::chrono::seconds(7)) << rest.substr(0, 50);
+  }
+  EXPECT_EQ(server->connections.size(), script.size());
+}
+
+TEST_F(Webhook, SendsAllOfAnEventToAReceiverThatAnswersBeforeItReads) {
+  using boost::asio::ip::tcp;
+  harness.real_clock = real_clock.get();  // manual time would pass while the sockets are full
+  tcp::acceptor acceptor(harness.io(), {boost::asio::ip::address_v4::loopback(), 0});
+  tcp::socket peer(harness.io());
+  std::string got(12'000'000, ' ');  // more than the buffers of both sockets
+  std::optional<size_t> bytes_read;
+  acceptor.async_accept(peer, [&](const boost::system::error_code&) {
+    peer.send(boost::asio::buffer(kOk, sizeof kOk - 1));
+    boost::asio::async_read(peer, boost::asio::buffer(got),
+                            [&](const boost::system::error_code&, size_t n) { bytes_read = n; });
+  });
+  open({{"url", "http://127.0.0.1:" + std::to_string(acceptor.local_endpoint().port())},
+        {"allowPrivateAddresses", "true"}});
+  EXPECT_TRUE(send("e-1", got).running());
+  while (!bytes_read) harness.io().run_one();
+  EXPECT_EQ(bytes_read, got.size());
+}
+
+TEST_F(Webhook, AnInformationIsNoStatus) {
+  serve({"HTTP/1.1 100 Continue\r\n\r\n", "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 20"},
+        {{"timeout", "1s"}});
+  EXPECT_EQ(send().error->kind, ErrorKind::timeout);
+  EXPECT_EQ(send().error->kind, ErrorKind::timeout);
+}
+
+TEST_F(Webhook, QuotesACompressedRefusal) {
+  const std::string body = drom::testing::pack("no such order");
+  serve({"HTTP/1.1 400 No\r\nContent-Encoding: gzip\r\nContent-Length: " +
+         std::to_string(body.size()) + "\r\n\r\n" + body});
+  EXPECT_EQ(send().error->hint, "it said: no such order");
 }
 
 TEST_F(Webhook, FollowsNoRedirect) {

@@ -1,7 +1,7 @@
 #include "connectors/webhook/customers/service.hpp"
 
-#include "base/utf8.hpp"
 #include "machines/group_ledger.hpp"
+#include "net/http/client/answer_text.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "net/stream/connection.hpp"
 #include "net/stream/public_address.hpp"
@@ -101,7 +101,7 @@ async<Attempt> Service::post(const EndpointRow& endpoint, const Event& event,
   out.took = std::chrono::ceil<milliseconds>(shard_.clock.steady() - began);
   if (response) {
     out.status = response->status;
-    out.answer = utf8_prefix(response->body, kAnswerBytesKept);
+    out.answer = http::answer_text(*response, kAnswerBytesKept);
     if (Result<void> good = http::judge_answer("the endpoint", *response, shard_.clock.wall());
         !good)
       out.error = std::move(good.error());

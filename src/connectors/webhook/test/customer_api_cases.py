@@ -203,7 +203,9 @@ class Requests(Case):
             tls.load_cert_chain(pem, pem.with_suffix(".key"))
             if name == "known":
                 self.rig.start(ca=pem)
-            self.rig.insert_endpoint("acme", name, url=self.enterContext(Endpoints(tls)).url)
+            server = self.enterContext(Endpoints(tls))
+            server.answers["/"] = lambda handler, _: handler.wfile.write(b"HTTP/1.1 200 OK\r\n") and None  # and no close_notify
+            self.rig.insert_endpoint("acme", name, url=server.url)
         self.assertEqual(self.api("POST", "/endpoints/known/test")["status"], 200)
         self.assertIn("unknown authority", self.api("POST", "/endpoints/unknown/test")["error"])
 

@@ -1,4 +1,5 @@
 """What endpoints get. The cases of one database share a process, and each has a customer of its own."""
+import gzip
 import json
 import os
 import threading
@@ -249,9 +250,24 @@ class Deliveries:
         self.rig.sql(f"""INSERT INTO outbox_hooks (headers) VALUES ('{{"customer": "{self.customer}"}}')""")
         self.until(self.outcomes, ["delivered"])
         (attempt,) = self.api("GET", "/attempts")
-        self.assertRegex(attempt["answer"], "[^é]é{510}$")
+        self.assertRegex(attempt["answer"], "[^é]é{508}$")
         self.api("POST", f"/attempts/{attempt['id']}/resend", status=202)
         self.until(lambda: [one.body for one in self.rig.endpoints.requests[self.path]], [b"", b""])
+
+    def test_odd_answers_count_by_their_status_and_are_readable(self):
+        answers = [b"HTTP/1.1 200\nContent-Length: 2\nContent-Length: 2\n\nok",
+                   b"HTTP/1.1 201 OK\r\n" + (b"X-Long: " + b"x" * 300 + b"\r\n") * 300 + b"\r\ncaf\xe9",
+                   b"HTTP/1.1 202 OK\r\nContent-Encoding: gzip\r\n\r\n" + gzip.compress(b"packed"),
+                   b"HTTP/1.1 203 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\ncut\r\noff\r\n"]
+
+        def answer(handler, body):
+            handler.wfile.write(answers[int(body)])
+
+        self.add(answer)
+        self.publish(*range(len(answers)))
+        self.until(self.outcomes, ["delivered"] * len(answers))
+        self.assertEqual([(one["status"], one["answer"]) for one in reversed(self.api("GET", "/attempts"))],
+                         [(200, "ok"), (201, "café"), (202, "packed"), (203, "cut")])
 
     def test_old_attempts_and_links_are_purged(self):
         self.bean = "brief"

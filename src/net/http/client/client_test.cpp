@@ -133,13 +133,24 @@ TEST_F(HttpClientTest, KeepsNoConnectionWithUnaskedBytes) {
 
 TEST_F(HttpClientTest, RefusesAnswersThatItCannotTake) {
   serve({"HTTP/1.1 200 OK\r\nContent-Length: 11\r\n\r\n12345678901", "junk\r\n\r\n",
-         "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n",
-         "HTTP/1.1 200 OK\nContent-Length: 2\n\nok"});
+         "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nok", "SSH-2.0"});
   options.body_bytes_max = 10;
   EXPECT_EQ(outcome(), "rejected");
   EXPECT_EQ(outcome(), "rejected");
   EXPECT_EQ(outcome(), "rejected");
   EXPECT_EQ(outcome(), "rejected");
+}
+
+TEST_F(HttpClientTest, TakesAnOddAnswerAndKeepsItsConnectionOnlyIfItsEndIsSure) {
+  serve({"HTTP/1.1 200\nContent-Length: 2\nContent-Length: 2\n\nok",
+         "HTTP/1.1 200 OK\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n"
+         "2\r\nok\r\n0\r\n\r\n",
+         kOk});
+  EXPECT_EQ(outcome(), "200 ok");
+  EXPECT_EQ(outcome(), "200 ok");
+  EXPECT_EQ(server->connections.size(), 1u);
+  EXPECT_EQ(outcome(), "200 ok");
+  EXPECT_EQ(server->connections.size(), 2u);
 }
 
 TEST_F(HttpClientTest, ExpectsNoBodyAfterHead) {

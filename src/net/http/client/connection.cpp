@@ -18,11 +18,22 @@ using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
 constexpr size_t kReadBytes = 16 * 1024;
-constexpr size_t kPieceBytes = 256 * 1024;   // to a sink
-constexpr size_t kOddBodyMax = 1024 * 1024;  // of a response that a sink does not take
-constexpr size_t kHeadBytesMax = 64 * 1024;
+constexpr size_t kPieceBytes = 256 * 1024;    // to a sink
+constexpr size_t kOddBodyMax = 1024 * 1024;   // of a response that a sink does not take
+constexpr size_t kHeadBytesMax = 300 * 1024;  // as in curl
 // Bodies up to this size fit the socket buffer and are written before the response is read.
 constexpr size_t kSmallBytes = 64 * 1024;
+
+// What has arrived of a response that cannot be read to its end; nullopt: not even a final status.
+std::optional<Response> partial_response(ResponseReader& reader) {
+  reader.end();
+  if (reader.response().status < 200) return std::nullopt;
+  std::string body = reader.take_body();
+  Response out = std::move(reader.response());
+  out.body = std::move(body);
+  out.keep_alive = false;
+  return out;
+}
 
 }  // namespace
 
@@ -155,6 +166,8 @@ async<Result<Response>> Connection::exchange(const WireRequest& request, millise
   }
   // Read even after a write error: a server can refuse a body and close without reading it.
   Result<Response> response = co_await read(request, body_bytes_max);
+  if (upload_ && request.status_decides && response && response->status < 300)
+    co_await finish_upload();
   if (unfinished()) {
     if (upload_) upload_->keep_body();
     patience_.renew();
@@ -177,6 +190,15 @@ async<ErrorCode> Connection::write_small(const Unsent& unsent, bool chunked) {
   if (!ec && chunked && !unsent.body.empty())
     ec = co_await write_piece(*wire_, nothing, nothing, chunked);
   co_return ec;
+}
+
+// A receiver can answer first and read afterwards. The upload waits for the same socket, which the
+// deadline closes.
+async<> Connection::finish_upload() {
+  ErrorCode ec;
+  while (!ec && !upload_->ended())
+    co_await wire_->socket.async_wait(tcp::socket::wait_write,
+                                      asio::redirect_error(asio::use_awaitable, ec));
 }
 
 // True if the whole request was sent. Otherwise closes the connection.
@@ -225,7 +247,7 @@ async<Result<Response>> Connection::read(const WireRequest& request, uint64_t bo
     if (got > 0) unanswered_ = false;
     end = feed(reader, end + got);
     const bool ended = ec == asio::error::eof;
-    if (ended && reader.state() != ReadState::refused) reader.end();
+    if (ended) reader.end();
     if (passing.sink) {
       if (passing.active) patience_.moved(got);
       Result<void> passed = co_await pass_on(reader, passing);
@@ -243,8 +265,13 @@ async<Result<Response>> Connection::read(const WireRequest& request, uint64_t bo
       if (end > 0 || ended) response.keep_alive = false;
       co_return response;
     }
-    if (reader.state() == ReadState::refused) co_return refusal(reader, ended || ec);
-    if (ec) co_return failure("waiting for the answer", ec);
+    const bool refused = reader.state() == ReadState::refused;
+    if (refused || ec) {
+      Error error = refused ? refusal(reader, ended || ec) : failure("waiting for the answer", ec);
+      if (request.status_decides)
+        if (std::optional<Response> part = partial_response(reader)) co_return std::move(*part);
+      co_return error;
+    }
     const bool in_body = reader.state() == ReadState::body && reader.response().status >= 200;
     if (in_body && request.streams && request.streams(reader.response().status)) {
       Response response = std::move(reader.response());
@@ -274,7 +301,7 @@ async<Result<std::string>> Connection::rest() {
     rest_->end = feed(reader, rest_->end + got);
     if (upload_ && upload_->source_error()) co_return *upload_->source_error();
     const bool ended = ec == asio::error::eof;
-    if (ended && reader.state() != ReadState::refused) reader.end();
+    if (ended) reader.end();
     if (reader.state() == ReadState::refused) co_return refusal(reader, ended || ec);
     if (ec && reader.state() != ReadState::complete)
       co_return failure("waiting for the rest of the answer", ec);
@@ -283,7 +310,6 @@ async<Result<std::string>> Connection::rest() {
 
 // Not a coroutine, to avoid allocating a frame.
 async<size_t> Connection::read_some(size_t end, ErrorCode& ec) {
-  if (end == input_.size()) input_.resize(input_.size() * 2);  // bounded by the head limit
   const asio::mutable_buffer room = asio::buffer(input_.data() + end, input_.size() - end);
   Wire& wire = *wire_;
   if (wire.tls)

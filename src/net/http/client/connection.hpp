@@ -40,8 +40,11 @@ struct WireRequest {
   bool paced = false;       // sending `body` restarts the timeout, as sending `source` does
   bool head_only = false;   // HEAD: the response has no body
   bool idempotent = false;  // can be resent if delivery is uncertain
-  uint64_t caller = 0;      // tells the steps apart that share the pool
-  size_t* sent = nullptr;   // counts each send before its first byte leaves
+  // A final status is a response, whatever follows it: the body can be cut off or missing. An early
+  // success does not end the sending of `body`.
+  bool status_decides = false;
+  uint64_t caller = 0;     // tells the steps apart that share the pool
+  size_t* sent = nullptr;  // counts each send before its first byte leaves
 };
 
 class Connection {
@@ -79,6 +82,7 @@ class Connection {
   struct Unsent;
   Unsent write_at_once(const WireRequest& request, boost::system::error_code& ec);
   async<boost::system::error_code> write_small(const Unsent& unsent, bool chunked);
+  async<> finish_upload();
   bool end_upload();
   async<Result<Response>> read(const WireRequest& request, uint64_t body_bytes_max);
   async<size_t> read_some(size_t end, boost::system::error_code& ec);

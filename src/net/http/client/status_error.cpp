@@ -3,6 +3,7 @@
 #include "base/answer.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
+#include "net/http/client/answer_text.hpp"
 #include "net/http/wire/http_text.hpp"
 
 namespace drom::http {
@@ -46,7 +47,9 @@ std::string_view reason_in_xml(std::string_view body) {
 }
 
 // A one-line excerpt of the response body. Omits HTML pages and binary data.
-std::string said(std::string_view body) {
+std::string said(const Response& response) {
+  const std::string text = readable_answer(response, 16 * kSaidMax).value_or("");
+  std::string_view body = text;
   if (const size_t first = body.find_first_not_of(" \t\r\n");
       first != std::string_view::npos && body[first] == '<')
     body = reason_in_xml(body.substr(first, 10 * kSaidMax));
@@ -62,7 +65,7 @@ std::string said(std::string_view body) {
   const bool cut = end < out.size() || body.size() > 4 * kSaidMax;
   out.resize(end);
   while (out.ends_with(' ')) out.pop_back();
-  if (out.empty() || find_invalid_utf8(out) != std::string::npos) return {};
+  if (out.empty()) return {};
   return mask_secrets(out) + (cut ? "..." : "");
 }
 
@@ -80,7 +83,7 @@ Error status_error(const std::string& uri, const Response& response, WallTime no
   Error out(kind_of(status),
             uri + " answered " + std::to_string(status) + " " + std::string(reason_phrase(status)));
   if (has_moved(status) || (status >= 500 && !is_outage(status))) out.blame = Blame::suspect;
-  if (std::string text = said(response.body); !text.empty())
+  if (std::string text = said(response); !text.empty())
     out.hint = std::string(kAnswerPrefix) + text;
   if (out.kind != ErrorKind::rejected) out.retry_after = retry_after_of(response, now);
   return out;

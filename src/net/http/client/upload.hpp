@@ -35,6 +35,7 @@ class Upload {
   static std::shared_ptr<Upload> start(boost::asio::io_context& io, std::shared_ptr<Wire> wire,
                                        Cargo cargo, Patience& patience);
 
+  bool ended() const { return ended_; }
   // True if the whole request was sent.
   bool whole() const { return ended_ && !error_; }
   // The write error, if any.

@@ -1,7 +1,6 @@
-// Parses consecutive HTTP/1 messages without I/O. Requests use our grammar (request_head,
-// chunk_reader). Responses use Beast's, and additionally reject both length headers together,
-// unknown transfer encodings, folded lines, too many headers and an oversized body. RFC 9112. Event
-// loop thread.
+// Parses consecutive HTTP/1 messages without I/O. The grammar of requests is strict (request_head,
+// chunk_reader). That of responses is lenient (response_head), but refuses a body that can be wrong.
+// RFC 9112. Event loop thread.
 #pragma once
 
 #include <chrono>
@@ -91,8 +90,10 @@ class ResponseReader {
   ResponseReader& operator=(ResponseReader&&) noexcept;
   ~ResponseReader();
 
+  // Returns the number of bytes consumed: all, except after the end of the response or a refusal.
   size_t consume(std::string_view input);
-  // Signals EOF. Completes a close-delimited body; any other incomplete response is refused.
+  // Signals EOF. Completes a close-delimited body, and the head of a response without a body. Any
+  // other incomplete response is refused.
   void end();
   // Prepares for the next response after an informational (1xx) one.
   void restart();
@@ -105,7 +106,8 @@ class ResponseReader {
   std::optional<uint64_t> length() const;  // of the body, if the head declares it
   ReadState state() const;
   const Refusal& refusal() const;
-  Response& response();  // from `body` on: status and headers; complete: all
+  // From `body` on: status and headers; complete: all; refused: what could be read of the head.
+  Response& response();
 
  private:
   struct Impl;
