@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"os"
 	"testing"
+
+	"shop/outbox"
 )
 
 func TestAnOrderIsAnnounced(t *testing.T) {
@@ -24,5 +26,13 @@ func TestAnOrderIsAnnounced(t *testing.T) {
 	err = tx.QueryRow("SELECT type, payload FROM outbox_events WHERE key = '7'").Scan(&eventType, &payload)
 	if eventType != "order.placed" || payload != `{"id": 7}` {
 		t.Fatal(eventType, payload, err)
+	}
+	if err := outbox.PublishWithHeaders(context.Background(), tx, "8", "order.paid", 8, map[string]string{"customer": "acme"}); err != nil {
+		t.Fatal(err)
+	}
+	var headers string
+	err = tx.QueryRow("SELECT headers FROM outbox_events WHERE key = '8'").Scan(&headers)
+	if headers != `{"customer":"acme"}` {
+		t.Fatal(headers, err)
 	}
 }

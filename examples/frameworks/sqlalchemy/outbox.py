@@ -1,3 +1,9 @@
+import json
+from collections.abc import Mapping
+from datetime import date, time
+from decimal import Decimal
+from uuid import UUID
+
 from sqlalchemy import JSON
 from sqlalchemy.orm import DeclarativeBase, Mapped, Session, mapped_column
 
@@ -14,11 +20,23 @@ class Event(Unmanaged):
     key: Mapped[str]
     type: Mapped[str]
     payload: Mapped[object] = mapped_column(JSON)
+    headers: Mapped[str | None]
 
 
-def publish(session: Session, key: object, type: str, payload: object) -> None:
+def as_text(value: object) -> str:
+    if isinstance(value, date | time):
+        return value.isoformat()
+    if isinstance(value, Decimal | UUID):
+        return str(value)
+    raise TypeError(f"a {type(value).__name__} has no form in JSON")
+
+
+def publish(session: Session, key: object, type: str, payload: object, headers: Mapping[str, object] | None = None) -> None:
+    """A Decimal, UUID or time in the payload becomes a JSON string, and so does each header."""
+    document = json.loads(json.dumps(payload, default=as_text))
+    texts = {name: str(value) for name, value in (headers or {}).items() if value is not None}
     session.flush()  # the lock on the changed row orders the events of its key
-    session.add(Event(key=str(key), type=type, payload=payload))
+    session.add(Event(key=str(key), type=type, payload=document, headers=json.dumps(texts) if texts else None))
 
 
 def include_name(name: str | None, kind: str, parents: object) -> bool:

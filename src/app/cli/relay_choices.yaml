@@ -6,7 +6,7 @@ texts:
   schemaOption: "        storeSchema: \"{{?storeSchema}}\"\n"
   schemaProperty: "storeSchema = drom\n"
   key: INTO outbox_events (key,
-  goValues: ($1, $2, $3)
+  goValues: ($1, $2, $3, $4)
   javaJson: "?::jsonb"
   drizzleImport: '{ jsonb, pgTable, text } from "drizzle-orm/pg-core"'
   drizzleTable: pgTable
@@ -27,13 +27,13 @@ database:
     <<: &plain { schemaOption: "", schemaProperty: "", javaJson: "?" }
     url: mysql://app@localhost/app
     key: INTO outbox_events (`key`,
-    goValues: (?, ?, ?)
+    goValues: (?, ?, ?, ?)
     drizzleImport: '{ json, mysqlTable, text } from "drizzle-orm/mysql-core"'
     drizzleTable: mysqlTable
     drizzleJson: json()
     prismaTable: outbox_events
   sqlite: { <<: *plain, url: "sqlite:///app.db" }
-  sqlserver: { <<: *plain, url: "sqlserver://app@localhost/app", key: "INTO outbox_events ([key],", goValues: "(@p1, @p2, @p3)" }
+  sqlserver: { <<: *plain, url: "sqlserver://app@localhost/app", key: "INTO outbox_events ([key],", goValues: "(@p1, @p2, @p3, @p4)" }
 
 target:
   webhook: {}

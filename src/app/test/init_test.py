@@ -80,7 +80,7 @@ class Init(Case):
                 self.assertEqual(table.read_text(), (self.folder / "sql/sql/outbox.sql").read_text(), table)
 
         self.drom("init", "relay", "my", "--database", "mysql", "--framework", "go")
-        self.assertIn("(`key`, type, payload) VALUES (?, ?, ?)", (self.folder / "my/go/outbox/outbox.go").read_text())
+        self.assertIn("(`key`, type, payload, headers) VALUES (?, ?, ?, ?)", (self.folder / "my/go/outbox/outbox.go").read_text())
         self.assertIn("ENGINE=InnoDB", (self.folder / "my/go/migrations/0001_outbox.up.sql").read_text())
         self.assertIn("one of sql, django", self.drom("init", "relay", "x", "--framework", "rails", code=64))
         self.assertIn("no files for drizzle", self.drom("init", "relay", "x", "--framework", "drizzle", "--database", "sqlite", code=64))

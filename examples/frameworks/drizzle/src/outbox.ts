@@ -7,4 +7,5 @@ export const outbox = pgTable("outbox_events", {
   key: text(),
   type: text(),
   payload: jsonb(),
+  headers: text(), // an object of strings, such as JSON.stringify({ customer: "acme" })
 });

@@ -21,7 +21,8 @@ public class Outbox {
   @Transactional(propagation = Propagation.MANDATORY, rollbackFor = Exception.class)
   public void store(OutboxEvent event) throws JsonProcessingException {
     entities.flush(); // the lock on the changed row orders the events of its key
-    jdbc.update("INSERT INTO outbox_events (key, type, payload) VALUES (?, ?, ?::jsonb)",
-        event.key(), event.type(), json.writeValueAsString(event.payload()));
+    jdbc.update("INSERT INTO outbox_events (key, type, payload, headers) VALUES (?, ?, ?::jsonb, ?)",
+        event.key(), event.type(), json.writeValueAsString(event.payload()),
+        event.headers().isEmpty() ? null : json.writeValueAsString(event.headers()));
   }
 }
