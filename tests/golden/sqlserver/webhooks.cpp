@@ -105,7 +105,7 @@ class WebhookWriters {
     db_->canned["SELECT bucket, token FROM"] = {{1, 1}};
     db_->canned["GROUP BY due_at"] = {{durable::kFirstLineAt + 1, 1}};
     db_->values["lane"] = durable::lane_in_line(1, 0);
-    db_->values["failing_since"] = Value();
+    db_->values["failing_since"] = db_->values["rate_limit"] = Value();
     (void)run(reader.owner().open());
     db_->values["correlation"] = std::string(durable::LetterLabel::kKeyMax, 'k');
     (void)run(reader.take(8));  // gives a row of 0.3.0 its mark
@@ -130,14 +130,16 @@ class WebhookWriters {
     const std::shared_ptr<const webhooks::EndpointRow> endpoint = flows.endpoint(1);
     upkeep.start();
     Error error(ErrorKind::transient, "down");
+    error.status = 503;
+    for (int i = 0; i < 2; ++i) (void)flows.failed(*endpoint, {}, error, milliseconds(0));
+    flows.went(1);
+    (void)run(reader.take(8));  // probes the newest key
+    engine_.run_now(reader.close());
     for (const int status : {503, 503, 410}) {
       error.status = static_cast<uint16_t>(status);
       (void)flows.failed(*endpoint, {}, error, milliseconds(0));
-      engine_.drive_until([] { return false; }, milliseconds(61'000));
-      flows.went(1);
-      (void)run(reader.take(8));
+      engine_.drive_until([] { return false; }, milliseconds(5000));
     }
-    engine_.run_now(reader.close());
     flows.succeeded(*endpoint, milliseconds(0));
     flows.settled();
     engine_.run_now(upkeep.stop());
