@@ -53,7 +53,7 @@ class Dispatch {
     // The row of the endpoint can have been given to another customer.
     if (one->endpoint && one->endpoint->customer != one->event.customer) one->endpoint.reset();
     if (one->endpoint) exchange.message.headers.set("endpoint", one->endpoint->id);
-    one->expired = has_expired(exchange, one->attempt.at);
+    one->expired = time_left(exchange, one->attempt.at).count() <= 0;
     if (!one->endpoint || one->endpoint->state == "disabled" || one->expired) exchange.stop();
     attach(exchange, one);
   }
@@ -81,7 +81,7 @@ class Dispatch {
         outcome = kRetrying;
         out.fate = Fate::retry;
         out.failures = delivery.failures + (verdict.counts ? 1 : 0);
-        out.delay = *verdict.wait;
+        out.delay = std::clamp(time_left(ended, service_.now()), milliseconds(0), *verdict.wait);
         out.error = std::string(verdict.refused ? durable::kRefused : "") + ended.error->what;
       }
     }

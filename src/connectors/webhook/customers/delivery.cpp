@@ -64,9 +64,10 @@ WallTime queued_at(const Exchange& delivery) {
   return time && time->as_time() ? *time->as_time() : WallTime();
 }
 
-bool has_expired(const Exchange& delivery, WallTime now) {
+milliseconds time_left(const Exchange& delivery, WallTime now) {
   const Value* const time = delivery.properties.find(kExpiresAt);
-  return time && time->as_time() && *time->as_time() <= now;
+  if (!time || !time->as_time()) return milliseconds::max();
+  return std::chrono::ceil<milliseconds>(*time->as_time() - now);
 }
 
 async<Result<void>> enqueue(Service& service, Exchange& caller,

@@ -12,7 +12,8 @@ durable::QueueWriter::Row queue_row(Service& service, const Event& event, const 
                                     int64_t endpoint, const std::string& endpoint_id);
 Event queued_event(const Exchange& delivery);
 WallTime queued_at(const Exchange& delivery);
-bool has_expired(const Exchange& delivery, WallTime now);
+// Until its event expires; not positive once it has.
+milliseconds time_left(const Exchange& delivery, WallTime now);
 // Stores the rows in the unit of `caller`, with the statements that `trip` has.
 async<Result<void>> enqueue(Service& service, Exchange& caller,
                             std::vector<durable::QueueWriter::Row> rows, durable::Trip trip);

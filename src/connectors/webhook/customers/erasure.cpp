@@ -73,24 +73,21 @@ async<Result<std::map<int64_t, std::string>>> logged_endpoints(const Tables& tab
 }
 
 async<Result<std::vector<int64_t>>> deleted_among(const Tables& tables, Exchange& caller,
-                                                  List endpoints) {
-  std::vector<int64_t> out;
-  if (endpoints.empty()) co_return out;
+                                                  std::vector<int64_t> endpoints) {
+  if (endpoints.empty()) co_return endpoints;
   const durable::ListSql select{tables.text("SELECT seq FROM {endpoints} WHERE seq IN (")};
   durable::Trip trip = tables.trip(caller);
-  trip.add(select, {}, endpoints);
+  trip.add(select, {}, List(endpoints.begin(), endpoints.end()));
   Result<std::vector<List>> rows = co_await tables.read(caller, std::move(trip));
   if (!rows) co_return rows.error();
-  for (const List& row : *rows) std::erase(endpoints, row[0]);
-  rows->clear();
+  for (const List& row : *rows) std::erase(endpoints, sql::integer(row[0]));
+  List missing(endpoints.begin(), endpoints.end());
   const Result<std::optional<Error>> doubt =
-      co_await tables.doubt_absence(caller, select, endpoints, *rows);
+      co_await tables.doubt_absence(caller, select, std::move(missing), *rows);
   if (!doubt) co_return doubt.error();
-  if (*doubt) co_return out;
-  for (const List& row : *rows) std::erase(endpoints, row[0]);
-  std::ranges::transform(endpoints, std::back_inserter(out),
-                         [](const Value& one) { return sql::integer(one); });
-  co_return out;
+  for (const List& row : *rows) std::erase(endpoints, sql::integer(row[0]));
+  if (*doubt) endpoints.clear();
+  co_return endpoints;
 }
 
 }  // namespace drom::webhooks

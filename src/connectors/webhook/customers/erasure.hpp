@@ -22,6 +22,6 @@ async<Result<std::map<int64_t, std::string>>> logged_endpoints(const Tables& tab
                                                                Exchange& caller, int64_t after);
 // Those of `endpoints` that have no row. A row-level policy can hide any, and then there are none.
 async<Result<std::vector<int64_t>>> deleted_among(const Tables& tables, Exchange& caller,
-                                                  List endpoints);
+                                                  std::vector<int64_t> endpoints);
 
 }  // namespace drom::webhooks

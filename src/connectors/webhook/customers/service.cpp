@@ -66,7 +66,8 @@ async<Result<void>> Service::extend() {
 async<Result<void>> Service::require_extension() {
   Result<void> done;
   if (unextended_ && shard_.clock.steady() >= extend_at_) done = co_await extend();
-  co_return done&& unextended_ ? Result<void>(*unextended_) : done;
+  if (done && unextended_) co_return *unextended_;
+  co_return done;
 }
 
 async<Result<std::shared_ptr<const Keyring>>> Service::keyring() {

@@ -113,7 +113,7 @@ async<Result<bool>> Upkeep::sweep() {
   const bool known = !service_.deleted.empty() && service_.deleted.front().first <= now;
   if (!known && now < sweep_at_) co_return false;
   Exchange nobody;
-  List suspects;
+  std::vector<int64_t> suspects;
   if (known) {
     suspects.emplace_back(service_.deleted.front().second);
   } else {
@@ -131,7 +131,7 @@ async<Result<bool>> Upkeep::sweep() {
     if (!*all) co_return true;
   }
   if (known) service_.deleted.pop_front();
-  if (!known) swept_up_to_ = suspects.empty() ? 0 : sql::integer(suspects.back());
+  if (!known) swept_up_to_ = suspects.empty() ? 0 : suspects.back();
   if (suspects.empty()) sweep_at_ = now + kSweepEvery;
   co_return !suspects.empty();
 }

@@ -7,6 +7,7 @@ import threading
 from standardwebhooks import Webhook
 
 from customer_rig import SECRET
+from rig import SLOWDOWN
 
 
 class Receivers:
@@ -69,20 +70,18 @@ class Receivers:
         self.until(self.outcomes, ["retrying"] * 4 + ["delivered"])
         self.assertEqual({one["attempt"] for one in self.api("GET", "/attempts")}, {1})
 
-    def test_an_event_that_has_expired_while_it_waited_is_not_sent(self):
-        self.add(state="paused")
-        soon = {"sqlite": "strftime('%Y-%m-%d %H:%M:%f', 'now', '+2 seconds')", "postgres": "now() + interval '2 seconds'",
-                "mysql": "now(3) + INTERVAL 2 SECOND", "sqlserver": "dateadd(second, 2, sysdatetimeoffset())"}[self.kind]
-        self.rig.sql(f"""INSERT INTO outbox_hooks (payload, headers, expires_at) VALUES ('1', '{{"customer": "{self.customer}"}}', {soon})""")
+    def test_an_event_that_expires_while_it_waits_frees_its_key(self):
+        self.bean = "patient"
+        self.add(lambda _, body: 422 if body == b"1" else 200)
+        seconds = 2 * SLOWDOWN
+        soon = {"sqlite": f"strftime('%Y-%m-%d %H:%M:%f', 'now', '+{seconds} seconds')", "postgres": f"now() + interval '{seconds} s'",
+                "mysql": f"now(3) + INTERVAL {seconds} SECOND", "sqlserver": f"dateadd(second, {seconds}, sysdatetimeoffset())"}[self.kind]
+        key = {"mysql": "`key`", "sqlserver": "[key]"}.get(self.kind, "key")
+        self.rig.sql(f"INSERT INTO outbox_patient ({key}, payload, headers, expires_at) "
+                     f"""VALUES ('k', '1', '{{"customer": "{self.customer}"}}', {soon})""")
         self.publish(2)
-        self.until(lambda: self.rig.count(f"outbox_hooks WHERE headers LIKE '%{self.customer}%' AND status = 'due'"), 0)
-        threading.Event().wait(2.2)
-        waited = self.api("GET")["waiting"]  # on a busy machine it expires in the outbox
-        self.api("POST", "/resume")
-        self.until(lambda: len(self.outcomes()), waited)
-        self.assertEqual(self.taken(), [2])
-        self.assertEqual([one["error"] for one in self.api("GET", "/attempts?outcome=failed")],
-                         ["not sent, as the event has expired"] * (waited - 1))
+        self.until(self.taken, [2])
+        self.assertEqual([one["error"] for one in self.api("GET", "/attempts?outcome=failed")], ["not sent, as the event has expired"])
 
     def test_notices_tell_of_failure_and_recovery(self):
         def notices():
