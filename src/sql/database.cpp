@@ -1,10 +1,12 @@
 #include "drom/sql/database.hpp"
 
 #include "rt/route_units.hpp"
+#include "sql/dialect/catalog.hpp"
 #include "sql/dialect/syntax.hpp"
 #include "sql/last_statement.hpp"
 #include "sql/replication.hpp"
 #include "sql/route_call.hpp"
+#include "sql/schemas.hpp"
 
 namespace drom::sql {
 namespace {
@@ -199,6 +201,32 @@ async<Result<std::vector<Rows>>> execute_all(Exchange& exchange, Database& datab
   if (rows) co_return rows;
   unit.mark_rollback_only();
   watch.explain(rows.error());
+  co_return rows;
+}
+
+async<Result<std::vector<Rows>>> execute_in_schema(Exchange& exchange, Database& database,
+                                                   std::string schema,
+                                                   std::vector<Command> commands) {
+  if (!dynamic_cast<Driver*>(&database) || !Syntax::of(database.dialect()).catalog.enter_schema)
+    co_return Error(ErrorKind::config,
+                    "data source '" + database.name() + "' cannot run a statement in " + schema,
+                    "tenantScope=all needs PostgreSQL, MariaDB or MySQL");
+  RecallWatch watch(exchange, commands);
+  UnitOfWork own;
+  UnitOfWork& unit = exchange.unit ? *exchange.unit : own;
+  const Result<Transaction*> transaction = co_await join_for(&exchange, unit, database);
+  Result<std::vector<Rows>> rows = transaction ? Error() : transaction.error();
+  if (transaction)
+    rows = co_await static_cast<DriverTransaction*>(*transaction)
+               ->execute_for(std::move(commands), watch.cancellation(), std::move(schema));
+  if (!rows) {
+    unit.mark_rollback_only();
+    watch.explain(rows.error());
+    co_await own.rollback();
+    co_return rows;
+  }
+  const Result<void> committed = co_await own.commit();
+  if (!committed) co_return committed.error();
   co_return rows;
 }
 

@@ -2,6 +2,8 @@
 
 #include "rt/failpoint.hpp"
 #include "rt/gate.hpp"
+#include "sql/dialect/catalog.hpp"
+#include "sql/dialect/syntax.hpp"
 
 namespace drom::sql {
 namespace {
@@ -32,7 +34,8 @@ bool DriverTransaction::fails_on_purpose() {
 }
 
 async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Command> commands,
-                                                                Cancellation* cancellation) {
+                                                                Cancellation* cancellation,
+                                                                std::string schema) {
   const Gate::Permit call = co_await calls_->acquire();
   DROM_ASSERT(!finished_);
   if (last_) {
@@ -41,7 +44,16 @@ async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Comm
   }
   if (fails_on_purpose()) co_await send_rollback();
   if (failed_) co_return *failed_;
-  Result<std::vector<Rows>> rows = co_await send(std::move(commands), cancellation);
+  const CatalogSql* const catalog =
+      schema.empty() ? nullptr : &Syntax::of(source_->dialect()).catalog;
+  Result<std::vector<Rows>> rows = std::vector<Rows>();
+  if (catalog) {
+    // A trip of its own, because all statements of a trip are prepared before the first one runs.
+    std::vector<Command> enter(1, Command{catalog->enter_schema(), {std::move(schema)}});
+    rows = co_await send(std::move(enter), cancellation);
+  }
+  if (rows) rows = co_await send(std::move(commands), cancellation);
+  if (rows && catalog) postpone({{catalog->leave_schema(), {}}, [](Result<Rows>&) {}});
   if (!rows) {
     failed_ = rows.error();
     co_await send_rollback();

@@ -41,8 +41,9 @@ class DriverTransaction : public Transaction {
 
   // A cancelled call returns the database's own outcome: an error means that nothing was written,
   // unless its kind is not_connected or timeout. `cancellation` can be null.
+  // A `schema` holds for these commands alone; the dialect must have enter_schema.
   async<Result<std::vector<Rows>>> execute_for(std::vector<Command> commands,
-                                               Cancellation* cancellation);
+                                               Cancellation* cancellation, std::string schema = {});
   async<Result<std::vector<Rows>>> execute_all(std::vector<Command> commands) final {
     return execute_for(std::move(commands), nullptr);
   }

@@ -21,6 +21,13 @@ std::shared_ptr<Database> in_schema(Database& database, const std::string& schem
 // The same with a statement that makes settings for each transaction.
 std::shared_ptr<Database> with_settings(Database& database, std::string settings);
 
+// sql::execute_all() in a schema of PostgreSQL, before those of the search path, or in a database of
+// MariaDB or MySQL. The other statements of the transaction stay where they are. It fails if there
+// is no such schema.
+async<Result<std::vector<Rows>>> execute_in_schema(Exchange& exchange, Database& database,
+                                                   std::string schema,
+                                                   std::vector<Command> commands);
+
 // The store schema of PostgreSQL has the tables that only we use, and ends the search path. Its
 // comment is this and the application's schema, so that programs find it without an option.
 inline constexpr std::string_view kStoreMark = "Dromedary: tables for schema ";

@@ -54,6 +54,9 @@ struct CatalogSql {
   Piece<0> no_such_table;
   Flag ignores_case;    // of the names of tables
   Piece<0> own_tables;  // schema and name, for own_tables()
+  // In a transaction, the statements between these two run in the schema $1. Empty: none can.
+  Piece<0> enter_schema;
+  Piece<0> leave_schema;
   Command (&explain)(Command statement);
   // Returns the cure and the reason for each setting of the database that the stores lack.
   Piece<0> lacks_setting;

@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "rt/failpoint.hpp"
+#include "sql/dialect/catalog.hpp"
 #include "sql/dialect/syntax.hpp"
 #include "sql/driver_error.hpp"
 #include "sql/isolation.hpp"
@@ -104,7 +105,7 @@ unsigned MysqlConnection::status() const {
 bool MysqlConnection::in_transaction() const { return (status() & SERVER_STATUS_IN_TRANS) != 0; }
 
 bool MysqlConnection::usable() const {
-  return !broken_ && (status() & SERVER_STATUS_AUTOCOMMIT) != 0;
+  return !broken_ && schema_.empty() && (status() & SERVER_STATUS_AUTOCOMMIT) != 0;
 }
 
 bool MysqlConnection::still_there() const {
@@ -156,8 +157,19 @@ Result<void> MysqlConnection::commit() {
 }
 
 void MysqlConnection::roll_back() {
-  if (broken_ || !in_transaction()) return;
-  if (Result<void> done = run_text("ROLLBACK"); !done) broken_ = true;
+  if (!broken_ && in_transaction() && !run_text("ROLLBACK")) broken_ = true;
+  if (!broken_ && !schema_.empty() && !use_schema("")) broken_ = true;
+}
+
+Result<void> MysqlConnection::use_schema(std::string schema) {
+  const std::string& name = schema.empty() ? options_.database : schema;
+  if (mysql_select_db(handle_.get(), name.c_str()) != 0) return failure();
+  schema_ = std::move(schema);
+  return {};
+}
+
+std::string MysqlConnection::cache_key(const std::string& sql) const {
+  return schema_.empty() ? sql : schema_ + '\0' + sql;
 }
 
 // Runs a statement that needs the text protocol. All result values are texts.
@@ -185,7 +197,7 @@ Result<Rows> MysqlConnection::run_unprepared(const Command& command) {
 }
 
 Result<MysqlConnection::Statement*> MysqlConnection::prepare(const std::string& sql) {
-  if (Statement* known = statements_.find(sql)) return known;
+  if (Statement* known = statements_.find(cache_key(sql))) return known;
   Result<MysqlText> text = translate_parameters(sql);
   if (!text) return text.error();
   if (mentions_setting(sql, "isolation")) read_committed_ = false;
@@ -204,7 +216,7 @@ Result<MysqlConnection::Statement*> MysqlConnection::prepare(const std::string& 
   }
   if (mysql_stmt_param_count(statement.handle.get()) != statement.text.parameters.size())
     return refused("the statement has parameters where none can be", "write $1, $2, ...", "42000");
-  return &statements_.insert(sql, std::move(statement));
+  return &statements_.insert(cache_key(sql), std::move(statement));
 }
 
 Result<Rows> MysqlConnection::read(Statement& statement, bool spools) {
@@ -306,6 +318,13 @@ Result<Rows> MysqlConnection::run(Statement& statement, const Command& command) 
 }
 
 Result<Rows> MysqlConnection::execute(const Command& command) {
+  if (!command.server_zone && command.sql.starts_with("USE ")) {
+    const bool enters = command.sql == kMysql.catalog.enter_schema();
+    if (enters || command.sql == kMysql.catalog.leave_schema()) {
+      const Result<void> used = use_schema(enters ? command.params.at(0).to_text() : "");
+      return used ? Result<Rows>(Rows()) : used.error();
+    }
+  }
   Result<Rows> rows = execute_once(command);
   if (rows || stale_ == 0 || leading_word(command.sql) == "call") return rows;
   if (stale_ == kOtherColumns && !only_reads(command.sql)) {
@@ -332,7 +351,7 @@ Result<Rows> MysqlConnection::execute_once(const Command& command) {
 Result<Rows> MysqlConnection::run_cached(const Command& command) {
   // MySQL converts a text to the type that it has prepared, and only then notices an ALTER TABLE.
   if (!mariadb_ && command.server_zone && std::ranges::any_of(command.params, has_numeric_spelling))
-    statements_.erase(command.sql);
+    statements_.erase(cache_key(command.sql));
   const bool cached = uncached_ == 0;
   Result<Statement*> statement = prepare(command.sql);
   if (cached && uncached_ > 0) {
@@ -343,7 +362,7 @@ Result<Rows> MysqlConnection::run_cached(const Command& command) {
   if (!statement) return statement.error();
   Result<Rows> rows = *statement ? run(**statement, command) : run_unprepared(command);
   if (stale_ != 0 || uncached_ > 0 || (*statement && !(*statement)->kept))
-    statements_.erase(command.sql);
+    statements_.erase(cache_key(command.sql));
   statements_.trim();
   return rows;
 }

@@ -89,6 +89,9 @@ class MysqlConnection final : public BlockingSession {
   Result<void> restrict_updates(bool on);
   Result<void> choose_zone();
   Result<void> enter_zone(bool of_server);
+  Result<void> use_schema(std::string schema);  // empty: the database of the data source
+  // A prepared statement stays in the database in which it was prepared.
+  std::string cache_key(const std::string& sql) const;
   Result<Rows> execute_once(const Command& command);
   Result<Rows> run_unprepared(const Command& command);
   Result<Rows> run_cached(const Command& command);
@@ -118,6 +121,7 @@ class MysqlConnection final : public BlockingSession {
   Zone zone_ = Zone::unknown;
   std::string server_zone_;           // empty: UTC
   std::optional<SessionZone> rules_;  // of server_zone_, loaded when first needed
+  std::string schema_;                // see use_schema()
   size_t packet_bytes_max_ = 0;
   std::vector<Error> replaced_;
   // Sets sql_safe_updates and the limits that go with it as the server gave them. Empty: all are off.

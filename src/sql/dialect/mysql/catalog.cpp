@@ -68,6 +68,9 @@ constexpr CatalogSql kMysqlCatalog = {
     .own_tables =
         "SELECT DISTINCT if(table_schema = database(), '', table_schema), table_name FROM "
         "information_schema.columns WHERE (column_name = 'payload_bytes' AND privileges LIKE '%select%') OR table_name = 'drom_lease'",
+    // The session carries these out itself, since USE takes no parameter.
+    .enter_schema = "USE $1",
+    .leave_schema = "USE DEFAULT",
     .explain = explain_plainly,
     .lacks_setting = "",
     .all_columns =

@@ -96,6 +96,11 @@ constexpr CatalogSql kPostgresCatalog = {
         "'p') AND NOT c.relispartition AND c.relpersistence <> 't' AND has_schema_privilege(n.oid, 'USAGE') AND "
         "has_table_privilege(c.oid, 'SELECT') AND (left(c.relname, 5) = 'drom_' OR EXISTS (SELECT 1 FROM "
         "pg_attribute WHERE attrelid = c.oid AND attname = 'payload_bytes'))",
+    // The cast fails for a schema that is gone, which the search path would skip.
+    .enter_schema =
+        "SELECT set_config('search_path', concat_ws(',', quote_ident($1::text)::regnamespace::text, "
+        "nullif(set_config('drom.search_path', current_setting('search_path'), true), '')), true)",
+    .leave_schema = "SELECT set_config('search_path', current_setting('drom.search_path'), true)",
     .explain = explain_verbose,
     .lacks_setting = "",
     .all_columns =

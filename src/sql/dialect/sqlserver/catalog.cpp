@@ -93,6 +93,8 @@ constexpr CatalogSql kSqlserverCatalog = {
     .own_tables =
         "SELECT DISTINCT CASE WHEN TABLE_SCHEMA = schema_name() THEN '' ELSE TABLE_SCHEMA END, TABLE_NAME "
         "FROM INFORMATION_SCHEMA.COLUMNS WHERE COLUMN_NAME = 'payload_bytes' OR TABLE_NAME = 'drom_lease'",
+    .enter_schema = "",
+    .leave_schema = "",
     .explain = ms_explain,
     // Babelfish has OPENJSON at its level 120.
     .lacks_setting =
