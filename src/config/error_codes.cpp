@@ -234,6 +234,8 @@ constexpr ErrorCode kCodes[] = {
     {"E0821", "no-effect", "A step or an option does nothing where it stands."},
     {"E0822", "operator-order",
      "In `simple`, `and` does not bind more tightly than an `or` before it."},
+    {"E0823", "mixed-tenants",
+     "The messages of all tenants meet one key of a saga, timer, group or inbox."},
 };
 
 }  // namespace

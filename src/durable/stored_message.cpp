@@ -2,6 +2,7 @@
 
 #include "base/value_wire.hpp"
 #include "spi/attachments/claim_shelf.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/saga_service.hpp"
 #include "spi/storable.hpp"
 #include "spi/trace_context.hpp"
@@ -17,6 +18,7 @@ constexpr char kFormat = 1;
 constexpr std::string_view kCaught = "drom.caught";
 constexpr std::string_view kTrace = "drom.trace";
 constexpr std::string_view kClaims = "drom.claims";  // a list of messages in this format
+constexpr std::string_view kTenant = "drom.tenant";  // the members of an OwnTenant, as a list
 
 Value unless_empty(const Properties& values) { return values.empty() ? Value() : Value(values); }
 
@@ -106,6 +108,9 @@ Result<std::string> store_message(const Exchange& exchange) {
   properties.erase(kCaught);
   properties.erase(kClaims);
   properties.erase(kTrace);
+  properties.erase(kTenant);
+  if (const OwnTenantPtr tenant = tenant_of(exchange))
+    properties.set(kTenant, List{tenant->place, tenant->data_source});
   erase_saga_properties(exchange, properties);
   if (std::string trace = stored_trace(exchange); !trace.empty())
     properties.set(kTrace, std::move(trace));
@@ -136,6 +141,12 @@ Result<Exchange> restore_message(std::string_view bytes) {
   if (const Value* const trace = out.properties.find(kTrace)) {
     set_trace(out, restored_trace(trace->raw()));
     out.properties.erase(kTrace);
+  }
+  if (const Value* const tenant = out.properties.find(kTenant)) {
+    if (const List* const parts = tenant->as_list(); parts && parts->size() >= 2)
+      set_tenant(out, std::make_shared<OwnTenant>(
+                          OwnTenant{(*parts)[0].to_text(), (*parts)[1].to_text()}));
+    out.properties.erase(kTenant);
   }
   return out;
 }

@@ -1,6 +1,6 @@
 // An exchange as bytes for a table: body, headers with their origins, properties, variables, claim
-// checks, the caught error and the order key. Every value keeps its kind. Credentials that came with
-// the message are left out (spi/storable.hpp). Pure; any thread.
+// checks, the caught error, the order key and the tenant. Every value keeps its kind. Credentials that
+// came with the message are left out (spi/storable.hpp). Pure; any thread.
 #pragma once
 
 #include "drom/model/exchange.hpp"

@@ -32,6 +32,7 @@ enum class Guess : uint8_t {
   library_version,
   no_effect,
   operator_order,
+  mixed_tenants,
 };
 
 struct GuessRule {

@@ -9,6 +9,7 @@
 #include "saga/run/run.hpp"
 #include "saga/run/signals.hpp"
 #include "spi/attachments/required_call.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/load/holders.hpp"
 #include "spi/saga_service.hpp"
 #include "spi/step_support.hpp"
@@ -45,7 +46,9 @@ class NamedSaga final : public AsyncProcessor {
     if (!correlation) return correlation.error();
     Record out;
     out.address = {node_.options.service, name_, correlation->to_text()};
-    const Result<void> fits = check_key(out.address.correlation, "correlation of the saga");
+    std::string& key = out.address.correlation;
+    if (!key.empty()) key = tenant_key(exchange, std::move(key));
+    const Result<void> fits = check_key(key, "correlation of the saga");
     if (!fits) return fits.error();
     const Result<Object> options = evaluate(options_, exchange, scope);
     const Result<Value> stored = options ? store_options(*options) : options.error();

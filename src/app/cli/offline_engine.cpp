@@ -10,6 +10,7 @@
 #include "durable/stores.hpp"
 #include "observe/spd_log.hpp"
 #include "outbox/operate/stores.hpp"
+#include "outbox/relay/tenants/noted_tenants.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "saga/operate/stores.hpp"
 #include "sql/checkup/policy_watch.hpp"
@@ -33,7 +34,7 @@ async<> close_databases(Engine& engine) {
 
 // An outbox is read together with the leases that its relay uses: those of its schema if it has
 // some, unless ours name it.
-async<> add_schemas(Engine& engine, Result<void>& out) {
+async<> add_schemas(Engine& engine, Result<void>& out, bool each_tenant) {
   sql::Database& database = *admin::databases_of(engine).front();
   const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
   if (syntax.embedded) co_return;
@@ -44,6 +45,12 @@ async<> add_schemas(Engine& engine, Result<void>& out) {
     leased = co_await outbox::lease_resources(database, std::string());
   if (!leased) {
     out = leased.error();
+    co_return;
+  }
+  Result<outbox::NotedTenants> tenants = outbox::NotedTenants();
+  if (!each_tenant && !leased->empty()) tenants = co_await outbox::noted_tenants(database);
+  if (!tenants) {
+    out = tenants.error();
     co_return;
   }
   std::set<std::string> ours;
@@ -57,6 +64,10 @@ async<> add_schemas(Engine& engine, Result<void>& out) {
     for (const std::string& table : tables) {
       const std::string name = schema.empty() ? table : schema + "." + table;
       read.push_back({.name = name, .rights = {"SELECT"}});
+      // The databases of MariaDB and MySQL are schemas, whatever the route calls them.
+      if ((*tenants)[{table, false}].contains(schema) ||
+          (!syntax.search_path && (*tenants)[{table, true}].contains(schema)))
+        continue;
       const auto lease =
           std::ranges::find_if(*leased, [&](const std::string& one) { return iequals(one, name); });
       if (lease != leased->end())
@@ -119,6 +130,7 @@ std::unique_ptr<OfflineEngine> OfflineEngine::open(const std::string& url, const
   if (only) adders = {only};
   for (const AddStores& add : adders)
     if (!url.empty()) add(engine.context(), *admin::databases_of(engine).front(), engine.clock());
+  if (!url.empty() && !only) out->add_tenants();
   Result<void> opened;
   engine.run_now(open_databases(engine, opened));
   if (opened) return out;
@@ -126,7 +138,14 @@ std::unique_ptr<OfflineEngine> OfflineEngine::open(const std::string& url, const
   return nullptr;
 }
 
-async<> OfflineEngine::add_other_schemas(Result<void>& out) { return add_schemas(engine(), out); }
+void OfflineEngine::add_tenants() {
+  BuildContext& context = engine().context();
+  outbox::add_noted_tenants(context, context.shard(), *admin::databases_of(engine()).front());
+}
+
+async<> OfflineEngine::add_other_schemas(Result<void>& out, bool each_tenant) {
+  return add_schemas(engine(), out, each_tenant);
+}
 
 OfflineEngine::~OfflineEngine() { engine().run_now(close_databases(engine())); }
 

@@ -16,14 +16,17 @@ class OfflineEngine {
   // Null: the error has been printed.
   static std::unique_ptr<OfflineEngine> open(const std::string& url, const FileOptions& files,
                                              int& exit_code, const AddStores& only = nullptr);
+  // After open() with a `url`: adds the stores of the tenants that its relays serve.
+  void add_tenants();
   explicit OfflineEngine(std::unique_ptr<App> app) : app_(std::move(app)) {}
   OfflineEngine(const OfflineEngine&) = delete;
   OfflineEngine& operator=(const OfflineEngine&) = delete;
   ~OfflineEngine();
 
   Engine& engine() { return app_->engine(); }
-  // With a `url`: adds the stores in the schemas that its sessions do not see.
-  async<> add_other_schemas(Result<void>& out);
+  // With a `url`: adds the stores in the schemas that its sessions do not see. The table of a
+  // tenant is in the store of all tenants, and with `each_tenant` also a store of its own.
+  async<> add_other_schemas(Result<void>& out, bool each_tenant = false);
 
  private:
   std::unique_ptr<App> app_;

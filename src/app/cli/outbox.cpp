@@ -4,6 +4,8 @@
 #include "app/cli/outbox_work.hpp"
 #include "engine/uri.hpp"
 #include "outbox/operate/stores.hpp"
+#include "outbox/relay/tenants/noted_tenants.hpp"
+#include "sql/dialect/catalog.hpp"
 #include "sql/dialect/syntax.hpp"
 
 namespace drom::cli {
@@ -13,20 +15,46 @@ using operate::Command;
 
 constexpr std::string_view kPrefix = "outbox_";  // of a table; the name of its store lacks it
 
+int find_tenants(DatabaseSession& session, OutboxTarget& target, const OutboxOptions&) {
+  // The command itself reports an error of these.
+  const auto own = session.run(sql::table_exists(session.database(), target.outbox));
+  if (!own || *own) return operate::kNotFound;
+  const auto noted = session.run(outbox::noted_tenants(session.database()));
+  const bool found =
+      noted && (noted->contains({target.outbox, false}) || noted->contains({target.outbox, true}));
+  return found ? kOk : operate::kNotFound;
+}
+
+// kOk: in the database of --url, only tenants have the named table. kNotFound: it is another case.
+// Any other code follows a printed error.
+int look_for_tenants(const OutboxOptions& options) {
+  const Result<OutboxTarget> target = outbox_target(options.place);
+  const bool possible =
+      options.where.is_database() && target && target->subscriber.empty() &&
+      outbox::OutboxSql::of(sql::Syntax::of(sql::dialect_of_place(options.where.url))).tenants;
+  return possible ? with_session(options, find_tenants) : operate::kNotFound;
+}
+
 // Asks the store of the outbox that the options name. In a database the table is checked first,
 // because that explains what is missing.
-int ask_outbox(OutboxOptions options, const Command& command) {
+int ask_outbox(OutboxOptions options, const Command& command, Work work = nullptr) {
   options.subscriber = options.place.subscriber;
   options.where.stores = outbox::add_stores_of;
+  options.where.adds_tenants = true;
   if (!options.place.is_named()) return operate::ask_one(options, command);
+  const int tenants = look_for_tenants(options);
+  if (tenants != kOk && tenants != operate::kNotFound) return tenants;
+  if (tenants != kOk && work && options.where.is_database()) return with_session(options, work);
   const Result<OutboxTarget> target = outbox_target(options.place);
   if (!target) return operate::fail({ErrorKind::config, target.error().what, target.error().hint});
   options.subscriber = target->subscriber;
   options.name = options.place.name.empty() ? target->outbox : options.place.name;
   if (!options.place.uri.empty()) options.name = split_uri(options.place.uri).path;
   if (!options.where.is_database()) return operate::ask_one(options, command);
-  if (const int code = with_session(options, examine); code != kOk) return code;
   options.name = target->outbox.substr(target->outbox.starts_with(kPrefix) ? kPrefix.size() : 0);
+  if (tenants == kOk) return operate::ask_one(options, command);
+  if (const int code = with_session(options, examine); code != kOk) return code;
+  options.where.adds_tenants = false;
   const outbox::KnownOutbox known{
       options.name, target->subscriber.empty() ? target->shape : outbox::own_shape(target->outbox)};
   options.where.stores = [known](Lifetime& engine, sql::Database& database, Clock& clock) {
@@ -69,8 +97,7 @@ class OutboxVerb : public operate::Verb {
   void runs(Command command, Work work = nullptr) {
     asks(std::move(command), exit_code_,
          [given = own, work](const operate::Options&, const Command& chosen) {
-           const bool has_table = given->where.is_database() && given->place.is_named();
-           return work && has_table ? with_session(*given, work) : ask_outbox(*given, chosen);
+           return ask_outbox(*given, chosen, work);
          });
   }
   void repairs(const char* done) {

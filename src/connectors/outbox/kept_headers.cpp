@@ -4,6 +4,7 @@
 #include "config/secrets.hpp"
 #include "durable/stored_message.hpp"
 #include "model/header_nature.hpp"
+#include "spi/attachments/tenant.hpp"
 
 namespace drom {
 namespace {
@@ -59,13 +60,16 @@ Result<std::string> exact_form(const Exchange& exchange, std::string_view option
     if (needs_exact_form(entry)) headers.append(entry.first, entry.second, entry.origin);
   out.properties = named_in(options, exchange.properties);
   out.variables = named_in(options, exchange.variables);
-  if (headers.empty() && out.properties.empty() && out.variables.empty()) return std::string();
+  set_tenant(out, tenant_of(exchange));
+  if (headers.empty() && out.properties.empty() && out.variables.empty() && !tenant_of(out))
+    return std::string();
   return durable::store_message(out);
 }
 
 Result<void> apply_exact_form(std::string_view bytes, Exchange& exchange) {
   Result<Exchange> exact = durable::restore_message(bytes);
   if (!exact) return std::move(exact.error());
+  if (!tenant_of(exchange)) set_tenant(exchange, tenant_of(*exact));
   Message& message = exchange.message;
   if (exact->message.body == Value(true)) message.described = BodyMark(message.body, nullptr);
   for (const Headers::Entry& entry : exact->message.headers) {

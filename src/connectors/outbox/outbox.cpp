@@ -12,9 +12,12 @@
 #include "outbox/relay/tenants/tenants.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/subscribers.hpp"
+#include "spi/attachments/event_body.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/load/usage_rules.hpp"
 #include "spi/placement.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
 #include "spi/test_doubles.hpp"
@@ -79,6 +82,9 @@ class OutboxEndpoint final : public Endpoint,
     outbox::watch_relay_tables(context_, services_, options_);
     if (tenants_) {
       place_relay();
+      TenantSources& sources = TenantSources::of(context_);
+      sources.routes.emplace(context_.route_id(), options_.tenants.own_keys);
+      if (options_.tenants.own_sql) sources.data_sources.insert(services_.database.name());
       outbox::add_tenant_store(context_, services_, options_, std::string(context_.route_id()));
       return outbox::failing_once(outbox::make_consumer(services_, options_), uri(), context_);
     }
@@ -121,12 +127,27 @@ class OutboxEndpoint final : public Endpoint,
           ErrorKind::config,
           "rows of table " + options_.table + " are written by the application that owns it",
           "format=drom has a table to write to; `to: sql:INSERT ...` writes to any other");
+    OutboxOptions options = options_;
+    if (!options.type) options.type = type_of_sent_on();
     return with_call_ids(
-        outbox::make_producer(services_, options_), context_,
+        outbox::make_producer(services_, options), context_,
         {.endpoint = options_.uri, .service = options_.uri, .message_ids = false, .stores = true});
   }
 
  private:
+  // In its own outbox, an event that kept its type could take the same branch for ever.
+  ExpressionPtr type_of_sent_on() const {
+    return make_expression([&routes = RouteGraph::of(context_).routes(), own = source(),
+                            subscribers = options_.uri + "?subscriber="](const Exchange& exchange) {
+      const Value* const type = exchange.message.headers.find("outbox.type");
+      if (!type || type->is_null() || !exchange.from_route) return Value();
+      const auto from = routes.find(*exchange.from_route);
+      const bool returns = from != routes.end() && (from->second.source == own ||
+                                                    from->second.uri.starts_with(subscribers));
+      return !returns && has_body_of_event(exchange) ? *type : Value();
+    });
+  }
+
   // Claim relays divide the buckets among themselves by leases.
   void place_relay() const {
     Placement& placement = Placement::of(context_);
@@ -217,8 +238,9 @@ Result<void> read_mode(const Config& config, OutboxOptions& options) {
 
 Result<void> read_tenants(const Config& config, OutboxOptions& options) {
   options.tenants = {config.text("tenants"), config.text("tenantQuery"),
-                     config.text("tenantKind") == "database"};
-  if (!options.tenants && !config.given("tenantKind")) return {};
+                     config.text("tenantKind") == "database", config.text("tenantScope") != "none",
+                     config.text("tenantScope") == "all"};
+  if (!options.tenants && !config.given("tenantKind") && !config.given("tenantScope")) return {};
   if (options.tenants.pattern.empty() == options.tenants.query.empty())
     return Error(ErrorKind::config, "tenants are listed by a pattern or by a query",
                  "write one of tenants=tenant_* and tenantQuery=SELECT ...");
@@ -335,7 +357,13 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
     return Error(
         ErrorKind::config, "minStandbys needs PostgreSQL",
         "remove it; on MariaDB and MySQL, semi-synchronous replication with the wait point AFTER_SYNC has that effect");
-  if (options->tenants && !outbox::OutboxSql::of(sql::Syntax::of((*database)->dialect())).tenants)
+  const outbox::TenantSql* const tenants =
+      outbox::OutboxSql::of(sql::Syntax::of((*database)->dialect())).tenants;
+  if (tenants && tenants->databases && options->tenants.databases && options->tenants.own_sql)
+    return Error(ErrorKind::config,
+                 "tenantScope=all needs schemas, because a transaction stays in one database",
+                 "write tenantScope=keys");
+  if (options->tenants && !tenants)
     return Error(ErrorKind::config, "tenants need PostgreSQL, MariaDB or MySQL",
                  "write a route template, with one route for each tenant");
   if (!options->tenants)

@@ -7,6 +7,8 @@
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/prepare.hpp"
+#include "spi/load/call_sites.hpp"
+#include "spi/step_ids.hpp"
 #include "sql/last_statement.hpp"
 
 namespace drom::outbox {
@@ -26,6 +28,24 @@ std::string insert_statement(sql::Dialect dialect, const OutboxOptions& options)
   if (options.tableless) return message_statement(options.table);
   const std::string table = options.mode == Mode::claim ? options.table : log_table(options.table);
   return make_statements(dialect, table, SentPolicy::mark).insert;
+}
+
+// A UUID that is the same when an outbox event comes again; null for other messages. All that the
+// row says counts, because tenants and tables with a counter use an event id twice.
+Value repeatable_id(const Exchange& exchange, const Scope& scope, const Value& key,
+                    const Value& type, const Value& body) {
+  const Headers& headers = exchange.message.headers;
+  std::string facts = headers.find("outbox.eventId") ? step_id(exchange, scope) : "";
+  if (facts.empty()) return {};
+  if (exchange.from_route) facts += *exchange.from_route;
+  for (const Value* const part :
+       {headers.find("outbox.tenant"), headers.find("outbox.createdAt"), &key, &type})
+    facts += '\n' + (part ? part->to_text() : "");
+  std::string id = call_digest(facts, body.raw());
+  id[12] = '4';
+  id[16] = '8';
+  for (const size_t at : {20U, 16U, 12U, 8U}) id.insert(at, "-");
+  return id;
 }
 
 class OutboxProducer final : public Producer {
@@ -167,6 +187,9 @@ class OutboxProducer final : public Producer {
     Result<Value> live = wait_ms("timeToLive", time_to_live, clock_.wall(), eval);
     if (!live) return std::move(live.error());
     StoredBody body = store_body(exchange.message.body);
+    if (!options_.event_id)
+      event_id =
+          repeatable_id(exchange, scope, key, type, body.text.is_null() ? body.bytes : body.text);
     Value headers =
         store_headers(exchange.message.headers, filter_, body.json, exchange.caught.get());
     sql::Command out;

@@ -50,11 +50,14 @@ std::vector<OptionSpec> producer_part() {
        .example = "${body[id]}"},
       {.name = "type",
        .type = OptionType::expression,
-       .doc = "Type of the event, which receivers see as the header eventType.",
+       .doc = "Type of the event, which receivers see as the header eventType. An event of another "
+              "outbox keeps its type by default, unless a step has changed its body.",
        .example = "order.created"},
       {.name = "eventId",
        .type = OptionType::expression,
-       .doc = "Identity of the event, stable over redeliveries; a new UUID by default.",
+       .doc =
+           "Identity of the event, stable over redeliveries; a new UUID by default. A route that "
+           "handles an outbox event gets the same UUID when it writes the same event again.",
        .example = "${header.requestId}"},
       {.name = "delay",
        .type = OptionType::expression,
@@ -131,6 +134,12 @@ std::vector<OptionSpec> tenant_part() {
               "database takes a connection.",
        .fallback = "schema",
        .values = {"schema", "database"}},
+      {.name = "tenantScope",
+       .type = OptionType::enumeration,
+       .doc = "keys: the keys of sagas, durable queues, timers, groups and inboxes belong to the "
+              "tenant of the event. all: `sql:` steps of this data source also run in its schema.",
+       .fallback = "none",
+       .values = {"none", "keys", "all"}},
   };
 }
 

@@ -6,6 +6,7 @@
 #include "saga/named.hpp"
 #include "saga/run/node.hpp"
 #include "saga/run/signals.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -44,6 +45,7 @@ class CorrelatedProducer final : public Producer {
     const Result<Value> value = expression->evaluate(exchange, scope.eval());
     if (!value) return value.error();
     out = value->to_text();
+    if (&expression == &to_.correlation && !out.empty()) out = tenant_key(exchange, std::move(out));
     return saga::check_key(out, what + " of saga:" + to_.action);
   }
 

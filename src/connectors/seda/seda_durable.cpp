@@ -9,6 +9,7 @@
 #include "expr/time_guess.hpp"
 #include "machines/group_ledger.hpp"
 #include "model/attachment.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/option_sides.hpp"
 #include "spi/span_names.hpp"
@@ -116,6 +117,7 @@ class DurableProducer final : public Producer {
     Row row{.id = ordered_id(now.time_since_epoch() / milliseconds(1), ids_.next()),
             .key = key->to_text(),
             .timer_key = timer_key->to_text()};
+    if (!row.timer_key.empty()) row.timer_key = tenant_key(exchange, std::move(row.timer_key));
     if (s_.timer_key && (row.timer_key.empty() || row.timer_key.size() > durable::kKeyBytesMax))
       return Error(
           ErrorKind::data,
@@ -142,6 +144,7 @@ class DurableProducer final : public Producer {
     Result<std::string> message = durable::store_message(exchange);
     std::swap(exchange.key, row.key);
     if (!message) return message.error();
+    if (!row.key.empty()) row.key = tenant_key(exchange, std::move(row.key));
     row.bytes = std::ssize(*message);
     row.message = durable::blob(std::move(*message));
     return row;

@@ -9,6 +9,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "rt/files/text_file.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/load/call_sites.hpp"
@@ -24,6 +25,15 @@ namespace {
 using sqlc::SqlOptions;
 using sqlc::SqlServices;
 using sqlc::SqlText;
+
+// The sources are known only when all routes are built.
+async<> unless_of_tenants(const TenantSources& tenants, std::string data_source,
+                          std::function<async<>(Findings&)> examine, Findings& out) {
+  if (tenants.data_sources.contains(data_source))
+    out.skip("it can run in the schema of a tenant");
+  else
+    co_await examine(out);
+}
 
 class SqlEndpoint final : public Endpoint,
                           public Examined,
@@ -51,8 +61,11 @@ class SqlEndpoint final : public Endpoint,
           options_.on_batch_complete})
       if (text) statements.push_back({text->fixed, List(text->parameters.size())});
     sql::Database& database = services_.database;
-    return sql::database_check(database,
-                               sql::statement_check(context_, database, std::move(statements)));
+    auto examine = sql::statement_check(context_, database, std::move(statements));
+    if (use == EndpointUse::target)
+      examine = std::bind_front(unless_of_tenants, std::cref(TenantSources::of(context_)),
+                                database.name(), std::move(examine));
+    return sql::database_check(database, std::move(examine));
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return sqlc::make_producer(services_, options_);

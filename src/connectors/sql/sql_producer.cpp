@@ -2,9 +2,11 @@
 #include "connectors/sql/sql_batch.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
 #include "connectors/sql/sql_guesses.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/capabilities.hpp"
 #include "sql/last_statement.hpp"
 #include "sql/route_call.hpp"
+#include "sql/schemas.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -20,7 +22,11 @@ class SqlProducer final : public Producer, public HasSendTraits {
   std::string data_source() const override { return database_.name(); }
   async<> run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
-    if (shares_a_unit(batch) && !options_.batch) co_return co_await run_together(batch, eval);
+    const auto in_one_schema = [&](const Exchange& one) {
+      return schema_of(one) == schema_of(batch.front());
+    };
+    if (shares_a_unit(batch) && !options_.batch && std::ranges::all_of(batch, in_one_schema))
+      co_return co_await run_together(batch, eval);
     for (Exchange& exchange : batch) {
       if (options_.batch)
         co_await run_list(exchange, eval);
@@ -30,6 +36,19 @@ class SqlProducer final : public Producer, public HasSendTraits {
   }
 
  private:
+  // Empty: that of the data source.
+  std::string schema_of(const Exchange& exchange) const {
+    const OwnTenantPtr tenant = tenant_of(exchange);
+    return tenant && tenant->data_source == database_.name() ? tenant->place : std::string();
+  }
+
+  async<Result<std::vector<sql::Rows>>> execute_all(Exchange& exchange,
+                                                    std::vector<sql::Command> commands) {
+    std::string schema = schema_of(exchange);
+    if (schema.empty()) return sql::execute_all(exchange, database_, std::move(commands));
+    return sql::execute_in_schema(exchange, database_, std::move(schema), std::move(commands));
+  }
+
   SqlInput input_of(const Exchange& exchange, const EvalScope& eval) const {
     const Message& message = exchange.message;
     const Value* const given =
@@ -52,7 +71,7 @@ class SqlProducer final : public Producer, public HasSendTraits {
       commands.push_back(std::move(*command));
     }
     Result<std::vector<sql::Rows>> results =
-        co_await sql::execute_all(batch.front(), database_, std::move(commands));
+        co_await execute_all(batch.front(), std::move(commands));
     if (!results) {
       for (Exchange& exchange : batch) exchange.fail(results.error());
       co_return;
@@ -67,6 +86,12 @@ class SqlProducer final : public Producer, public HasSendTraits {
     if (!command) {
       exchange.fail(std::move(command.error()));
       co_return;
+    }
+    if (!schema_of(exchange).empty()) {
+      std::vector<sql::Command> one(1, *command);
+      Result<std::vector<sql::Rows>> rows = co_await execute_all(exchange, std::move(one));
+      if (!rows) co_return exchange.fail(std::move(rows.error()));
+      co_return take(exchange, std::move(rows->front()), eval);
     }
     // These two can fail the step after the statement has worked.
     const bool judges = options_.needs_row || options_.output != OutputType::select_list;
@@ -126,8 +151,7 @@ class SqlProducer final : public Producer, public HasSendTraits {
     if (!commands) co_return exchange.fail(std::move(commands.error()));
     int64_t total = 0;
     if (!commands->empty()) {
-      Result<std::vector<sql::Rows>> results =
-          co_await sql::execute_all(exchange, database_, std::move(*commands));
+      Result<std::vector<sql::Rows>> results = co_await execute_all(exchange, std::move(*commands));
       if (!results) {
         exchange.fail(std::move(results.error()));
         co_return;

@@ -86,7 +86,7 @@ class Aggregate final : public HoldingStep {
     Result<void> out;
     if (!signal || !signal->empty())
       out = join(*(signal ? signal->front() : key).as_text(), exchange, scope, time);
-    if (signal && out) machine_.complete_all(CompletedBy::force);
+    if (signal && out) complete_all_of(exchange);
     if (o_.from_batch && ends_batch(exchange, batch_count_))
       machine_.complete_all(CompletedBy::consumer);
     if (!machine_.completed.empty()) send_completed();
@@ -116,7 +116,7 @@ class Aggregate final : public HoldingStep {
     Result<void> done = content.add(o_.merge, exchange, size);
     if (!done) {
       if (!o_.discards_on_failure) return done;
-      control(AggregateController::Action::discard, &key);
+      control(AggregateController::Action::discard, &key, "");
       return {};
     }
     if (o_.predicate || o_.size) {
@@ -137,12 +137,12 @@ class Aggregate final : public HoldingStep {
 
     // The signal of a strategy completes the groups that were open before this message.
     const bool is_new = !group;
-    if (all && is_new) machine_.complete_all(CompletedBy::force);
+    if (all && is_new) complete_all_of(exchange);
     if (is_new) group = &machine_.open(key, Open{std::move(fresh), {}});
     add_to(group->content.claim, exchange);
     if (facts().timed && (has_timer() || *timeout > 0)) group->content.claim.set_moving();
     machine_.add(key, *group, arrival, *time);
-    if (all && !is_new) machine_.complete_all(CompletedBy::force);
+    if (all && !is_new) complete_all_of(exchange);
     return {};
   }
 
@@ -154,16 +154,28 @@ class Aggregate final : public HoldingStep {
       }
       Exchange exchange = open.merged.take(o_.merge);
       exchange.properties.set(kSize, static_cast<int64_t>(size));
-      exchange.properties.set(kKey, key);
+      exchange.properties.set(kKey, plain_key(exchange, key));
       exchange.properties.set(kCompletedBy, name_of(by));
       send({std::move(exchange), std::move(open.claim), std::move(key), size});
     }
     machine_.completed.clear();
   }
 
-  size_t control(AggregateController::Action action, const std::string* only) {
+  std::vector<std::string> keys_with(const std::string& prefix) const {
+    std::vector<std::string> out = machine_.keys();
+    std::erase_if(out, [&](const std::string& key) { return !key.starts_with(prefix); });
+    return out;
+  }
+
+  void complete_all_of(const Exchange& sender) {
+    for (const std::string& key : keys_with(tenant_key(sender, "")))
+      machine_.complete(key, CompletedBy::force);
+  }
+
+  size_t control(AggregateController::Action action, const std::string* only,
+                 const std::string& prefix) {
     if (only && !machine_.find(*only)) return 0;
-    const std::vector<std::string> keys = only ? std::vector{*only} : machine_.keys();
+    const std::vector<std::string> keys = only ? std::vector{*only} : keys_with(prefix);
     for (const std::string& key : keys) {
       if (action == AggregateController::Action::complete) {
         machine_.complete(key, CompletedBy::force);

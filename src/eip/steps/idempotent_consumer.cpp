@@ -22,6 +22,7 @@
 #include "rt/failpoint.hpp"
 #include "rt/hold.hpp"
 #include "spi/arrival.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/load/call_sites.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
@@ -208,7 +209,7 @@ class IdempotentConsumer final : public AsyncProcessor {
     if (key.empty())
       return Error(ErrorKind::data, "the message has no key to recognise it by",
                    "the expression of idempotentConsumer gave nothing for it");
-    return key;
+    return tenant_key(exchange, std::move(key));
   }
 
   // True when the message is new. Eager: the key is taken before the block, so that a second

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "generated/header_names.hpp"
+#include "spi/attachments/event_body.hpp"
 #include "spi/call_id.hpp"
 #include "spi/sent_type.hpp"
 #include "spi/step_ids.hpp"
@@ -17,6 +18,7 @@ std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const 
   auto out = std::make_unique<CallOrigins>();
   out->message_ids_ = receivers.message_ids || step_ids;
   out->third_party_ = receivers.third_party;
+  out->keeps_body_ = receivers.outbox;
   // Two routes that read one message make different calls.
   out->reader_ = id + '\n' + uri;
   out->names_.push_back({std::string(kEventId)});
@@ -31,6 +33,11 @@ void CallOrigins::begin(Exchange& exchange, const EvalEnv& env) const {
   const bool named = !message_ids_ || exchange.message.headers.find(kStoredEventId);
   begin_calls(exchange, env, named ? std::string() : source_id(exchange.message));
   note_received_type(exchange);
+  // A message from a durable queue has the headers of its event, and any body.
+  const Headers& headers = exchange.message.headers;
+  if (keeps_body_ && headers.find(kStoredEventId) && !headers.find("CamelDeliveryId"))
+    attach_lasting(exchange, typeid(EventBody),
+                   std::make_shared<EventBody>(EventBody{exchange.message.body}));
   if (third_party_) watch_headers(exchange);
 }
 

@@ -18,6 +18,7 @@ class CallOrigins {
 
   bool message_ids_ = false;
   bool third_party_ = false;
+  bool keeps_body_ = false;  // see EventBody
   std::string reader_;
   std::vector<std::vector<std::string>> names_;  // the first complete set of headers counts
 };

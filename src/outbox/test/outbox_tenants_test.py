@@ -12,6 +12,52 @@ from topology import Engine, judge, until
 RECORD = """transacted: { steps: [idempotentConsumer: { header: eventId, idempotentRepository: inbox, name: record,
   steps: [to: "sql:INSERT INTO got (tenant, k, n) VALUES (:#tenant, :#${header[outbox.key]}, :#${body})"] }] }"""
 
+# The type of an event names its route. Each effect is a row of `notes`, which the tenants and the data source have.
+SCOPED = """
+- beans:
+    - { name: inbox, type: drom.sqlIdempotentRepository }
+    - { name: sagas, type: drom.sqlSagaService }
+    - { name: stored, type: drom.sqlAggregationRepository }
+    - { name: groups, type: drom.aggregateController }
+- from:
+    uri: "outbox:x?tenants=PREFIX*&tenantScope=all&maxPollDelay=50&lease=3s"
+    steps: [setHeader: { name: id, constant: "1" }, toD: "direct:on-${header.eventType}"]
+- from: { uri: "direct:note", steps: [to: "sql:INSERT INTO notes (what) VALUES (:#${body})"] }
+- from:
+    uri: direct:on-book
+    steps:
+      - saga:
+          name: trip
+          correlation: { header: id }
+          steps: [sagaWait: { name: approved, timeout: 1h }, sagaStep: { name: note, action: "direct:note" }]
+- from: { uri: "direct:on-approve", steps: [to: "saga:signal?name=trip&event=approved&correlation=${header.id}"] }
+- from:
+    uri: direct:on-block
+    steps: [saga: { completion: "direct:completed", steps: [log: a block] }]
+- from: { uri: "direct:completed", steps: [setBody: { constant: completed }, to: "direct:note"] }
+- from: { uri: "direct:on-remind", steps: [to: "seda:timers?durable=true&timerKey=${header.id}&delay=1h"] }
+- from: { uri: "direct:on-cancel", steps: [to: "seda:timers?durable=true&timerKey=${header.id}&operation=cancel"] }
+- from: { uri: "direct:on-ring", steps: [to: "seda:timers?durable=true&timerKey=${header.id}"] }
+- from: { uri: "seda:timers?durable=true", steps: [to: "direct:note"] }
+- from:
+    uri: direct:on-stored
+    steps: [aggregate: { GROUP, aggregationRepository: stored }]
+- from: { uri: "direct:on-memory", steps: [to: "direct:note", aggregate: { GROUP }] }
+- from: { uri: "direct:on-discard", steps: [bean: { ref: groups, method: forceDiscardingOfAllGroups }] }
+- from: { uri: "direct:on-complete", steps: [bean: { ref: groups, method: "forceCompletionOfGroup(${header.id})" }] }
+- from:
+    uri: direct:on-once
+    steps:
+      - transacted: {}
+      - idempotentConsumer: { header: id, idempotentRepository: inbox, steps: [to: "direct:note", to: "outbox:x"] }
+- from: { uri: "direct:on-later", steps: [transacted: {}, to: "direct:note", to: "seda:later"] }
+- from: { uri: "seda:later", steps: [to: "direct:note"] }
+- from: { uri: "direct:on-wrong", steps: [to: "sql:INSERT INTO notes (wrong) VALUES (1)"] }
+- from: { uri: "outbox:x?maxPollDelay=50", steps: [to: "direct:note"] }
+""".replace("GROUP", """correlationExpression: { header: id }, aggregationStrategy: GroupedBody, completionSize: 2, completionTimeout: 1h,
+  aggregateController: groups, steps: [setBody: { simple: "${exchangeProperty.CamelAggregatedCorrelationKey}:${body[0]}${body[last]}" },
+  to: "direct:note"]""".replace("\n", ""))
+
 
 class Scenarios:
     kind, noun, options, quote = "postgres", "SCHEMA", "", '"'
@@ -58,6 +104,9 @@ class Scenarios:
 - from:
     uri: "outbox:x?{options or f'tenants={self.prefix}*'}&maxPollDelay=200&lease=3s{self.options}"
     steps: [{steps} validate: {{ simple: "${{body}} != 'bad'" }}, {RECORD.replace(chr(10), "")}]"""
+        return self.start(routes)
+
+    def start(self, routes):
         engine = Engine(self.cluster.folder, uuid.uuid4().hex, routes).start()
         self.addCleanup(engine.kill)
         until(engine.ready, "the start")
@@ -151,6 +200,33 @@ class Scenarios:
         self.assertIn("1 item will be tried again", self.drom("dlq", "retry", self.prefix + "a:1"))
         self.arrive([((self.prefix + "a", "k0"), 99)])
 
+    def test_commands_with_only_the_database_see_its_tenants_and_no_others(self):
+        self.add("a", "B-2", "other")
+        self.cluster.sql(f"CREATE TABLE customers (place text); INSERT INTO customers VALUES ('{self.prefix}a'), ('{self.prefix}B-2')")
+        for tenant in "a", "B-2", "other":
+            self.sql(tenant, f"INSERT INTO outbox_x ({self.quote}key{self.quote}, payload, status) VALUES ('k0', '0', 'dead')")
+        relay = self.relay("tenantQuery=SELECT place FROM customers")
+        self.assertIn(self.prefix + "a:1", self.drom("outbox", "list", "--name", "x"))
+        until(lambda: self.cluster.count("drom_lease WHERE resource LIKE '%:tenants:%:%:%'") == 2, "the notes")
+        self.assertEqual(relay.stop(), 0)
+
+        def drom(*words):
+            ran = self.cluster.drom(*words)
+            return ran.stdout + ran.stderr
+
+        for words in ("dlq", "list", "--all"), ("outbox", "list"), ("outbox", "list", "--name", "x"), ("dlq", "show", "k0"):
+            self.assertEqual(sorted(set(re.findall(self.prefix + r"(\S+):1", drom(*words)))), ["B-2", "a"], words)
+        self.assertRegex(drom("outbox", "status", "--name", "x"), r"outbox:x.tenants( +0){6} +2")
+        if self.kind == "postgres":  # on MariaDB these read the databases of other tests
+            self.assertIn(self.prefix + "B-2:1", drom("trace", "k0"))
+            self.assertIn("outbox:x.tenants", drom("status"))
+            self.assertNotIn(self.prefix + "a.outbox_x", drom("status"))
+        if self.noun == "SCHEMA":
+            self.assertIn("k0", drom("dlq", "list", "--all", "--store", f"outbox:{self.prefix}a.outbox_x"))
+        self.assertIn("1 item will be tried again", drom("dlq", "retry", self.prefix + "a:1"))
+        self.assertIn("1 item discarded", drom("dlq", "discard", "--all", "--yes"))
+        self.assertEqual([self.sql(tenant, "SELECT status FROM outbox_x") for tenant in ("a", "B-2", "other")], [["due"], [], ["dead"]])
+
     def test_sent_events_are_purged_in_each_tenant(self):
         self.add("a", "b")
         for tenant in "ab":
@@ -173,8 +249,134 @@ class Scenarios:
         self.assertEqual(judge(events, self.effects()), {})
 
 
-class Schemas(Scenarios, unittest.TestCase):
-    pass
+class InSchemas(Scenarios):
+    def send(self, tenant, kind, payload="-", key="1", status="sent"):
+        """Waits until the route has handled it, unless `status` is None."""
+        self.sql(tenant, f"INSERT INTO outbox_x ({self.quote}key{self.quote}, type, payload, headers) VALUES ('{key}', '{kind}', '{payload}', "
+                 f"""'{{"tenant": "{self.prefix}forged", "drom.tenant": ["{self.prefix}forged", "db"]}}')""")
+        if status:
+            until(lambda: self.sql(tenant, "SELECT status FROM outbox_x ORDER BY id DESC LIMIT 1") == [status], f"{kind} of {tenant}")
+
+    def noted(self, a, b):
+        """Takes the notes of both tenants away."""
+        for tenant, notes in ("a", a), ("B-2", b):
+            until(lambda tenant=tenant, notes=notes: self.sql(tenant, "SELECT what FROM notes ORDER BY 1") == notes, f"{notes} of {tenant}")
+            self.sql(tenant, "DELETE FROM notes")
+
+    def test_keys_and_statements_belong_to_their_tenant(self):
+        self.add("a", "B-2")
+        self.cluster.sql("CREATE TABLE notes (what text)")
+        self.sql("a", "CREATE TABLE notes (what text)")
+        self.sql("B-2", "CREATE TABLE notes (n int, what varchar(20))")
+        bean = (self.cluster.folder / "routes.yaml").read_text().replace("properties: {", "properties: {outbox: sends, ")
+        routes = bean + SCOPED.replace("PREFIX", self.prefix)
+        first = self.start(routes)
+        self.assertNotIn("E0823", first.log())
+        for kind in "book", "remind", "stored":
+            self.send("a", kind, "a")
+            self.send("B-2", kind, "b")
+        self.send("B-2", "cancel")
+        self.assertEqual(self.cluster.count("drom_timer"), 1)
+        self.assertIn("waiting", self.drom("saga", "show", f"trip/{self.prefix}a/1"))
+        self.assertEqual(first.stop(), 0)
+        self.start(routes)
+        self.send("B-2", "approve")
+        self.noted([], ["b"])
+        self.send("a", "stored", "c")
+        self.noted(["1:ac"], [])
+        self.send("a", "memory", "a", key="held", status=None)
+        self.send("B-2", "memory", "b", key="held", status=None)
+        self.noted(["a"], ["b"])
+        self.send("a", "discard")
+        self.send("B-2", "complete")
+        self.noted([], ["1:bb", "1:bb"])
+        for kind, payload in ("ring", "ring"), ("block", "-"), ("later", "later"), ("approve", "-"):
+            self.send("a", kind, payload)
+        self.noted(["a", "completed", "later", "later", "ring"], [])
+        self.send("a", "wrong", key="2", status=None)
+        until(lambda: self.sql("a", "SELECT count(last_error) FROM outbox_x") == ["1"], "the error")
+        for tenant, payload in ("a", "a"), ("B-2", "b"), ("a", "again"):
+            self.send(tenant, "once", payload)
+        self.noted(["a"], ["b"])
+        until(lambda: self.cluster.sql("SELECT what FROM notes ORDER BY 1") == [["a"], ["b"]], "the events of the shared outbox")
+        self.assertRegex(self.drom("doctor", offline=True), r"wrong.*it can run in the schema of a tenant")
+
+
+class Schemas(InSchemas, unittest.TestCase):
+    def test_an_event_that_is_sent_on_keeps_its_type_and_has_a_stable_id(self):
+        self.add("a", "b")
+        self.start((self.cluster.folder / "routes.yaml").read_text() + f"""
+- from:
+    uri: "outbox:x?tenants={self.prefix}*&maxPollDelay=50"
+    steps:
+      - to: outbox:merged
+      - unmarshal: {{ json: {{}} }}
+      - to: outbox:merged
+      - setBody: {{ constant: another event }}
+      - to: outbox:merged
+- from:
+    uri: outbox:own?maxPollDelay=50
+    steps: [filter: {{ simple: "${{header.eventType}} == 'first'", steps: [to: "outbox:own"] }}]""")
+        for tenant in "ab":
+            self.sql(tenant, """INSERT INTO outbox_x (event_id, type, payload, created_at) VALUES ('1', 'order.created', '{"n": 1}', '2026-01-01')""")
+        until(lambda: self.sql("a", "UPDATE outbox_x SET status = 'due' WHERE status = 'sent' RETURNING id"), "the first delivery")
+        until(lambda: self.cluster.count("outbox_merged") == 9, "the second delivery")
+        self.assertEqual(self.cluster.sql("SELECT coalesce(type, '-'), count(*), count(DISTINCT event_id::uuid) FROM outbox_merged GROUP BY 1 ORDER BY 2"),
+                         [["-", "3", "2"], ["order.created", "6", "4"]])
+        self.cluster.sql("INSERT INTO outbox_own (type, payload) VALUES ('first', '1')")
+        until(lambda: self.cluster.sql("SELECT type, status FROM outbox_own ORDER BY id") == [["first", "sent"], ["", "sent"]], "one new event")
+
+    def test_statements_get_the_types_of_each_tenant_and_fail_without_its_schema(self):
+        self.add("a", "b")
+        self.cluster.sql("CREATE TABLE moods (mood text)")
+        for tenant in "ab":
+            self.sql(tenant, f"CREATE TYPE mood AS ENUM ('{tenant}'); CREATE TABLE moods (mood mood)")
+        insert = 'to: "sql:INSERT INTO moods VALUES (:#${body})"'
+        relay = self.start((self.cluster.folder / "routes.yaml").read_text() + f"""
+- from:
+    uri: "outbox:x?tenants={self.prefix}*&tenantScope=all&maxPollDelay=50"
+    steps: [{insert}, transacted: {{}}, to: "seda:q?durable=true&delay=1h", {insert}]
+- from: {{ uri: "seda:q?durable=true", steps: [{insert}] }}""")
+        for tenant in "abab":
+            self.send(tenant, "any", tenant)
+        for tenant in "ab":
+            self.assertEqual(self.sql(tenant, "SELECT count(*) FROM moods UNION ALL SELECT count(last_error) FROM outbox_x"), ["4", "0"])
+        self.drop("a")
+        self.cluster.sql("UPDATE drom_timer SET due_at = 0")
+        until(lambda: f'schema "{self.prefix}a" does not exist' in relay.log(), "the error")
+        until(lambda: self.sql("b", "SELECT count(*) FROM moods") == ["6"], "the timers")
+        self.assertEqual(self.cluster.count("moods"), 0)
+
+    def warnings(self, source, steps, others=""):
+        path = self.cluster.folder / "checked.yaml"
+        path.write_text((self.cluster.folder / "routes.yaml").read_text() + f"""
+- beans: [{{ name: inbox, type: drom.sqlIdempotentRepository }}, {{ name: sagas, type: drom.sqlSagaService }}]
+- from: {{ uri: "outbox:x?tenants=t_*{source}", steps: [{steps}] }}
+- from:
+    uri: direct:on-book
+    steps:
+      - saga: {{ name: trip, correlation: {{ header: id }}, steps: [sagaWait: {{ name: ok, timeout: 1h }}] }}
+      - to: saga:signal?name=trip&event=ok&correlation=${{header.id}}
+      - to: {{ uri: "seda:q?durable=true", parameters: {{ timerKey: "${{header.id}}" }} }}
+- from:
+    uri: seda:q?durable=true
+    steps:
+      - transacted: {{}}
+      - idempotentConsumer: {{ header: eventId, idempotentRepository: inbox, steps: [log: a] }}
+      - idempotentConsumer: {{ header: id, idempotentRepository: inbox, steps: [log: b] }}
+      - aggregate: {{ correlationExpression: {{ header: id }}, aggregationStrategy: GroupedBody, completionTimeout: 1s, steps: [log: c] }}
+{others}""")
+        ran = subprocess.run([sys.argv[1], "validate", path], capture_output=True, text=True)
+        return ran.returncode, sorted(re.findall(r"all tenants share this (\w+)", ran.stdout + ran.stderr))
+
+    def test_keys_that_tenants_share_are_reported(self):
+        call, shared = 'toD: "direct:on-${header.eventType}"', ["correlation", "correlation", "correlationExpression", "key", "timerKey"]
+        self.assertEqual(self.warnings("", call), (0, shared))
+        self.assertEqual(self.warnings("&tenantScope=keys", call), (0, []))
+        self.assertEqual(self.warnings("", 'setHeader: { name: id, simple: "${header.tenant}/${body}" }, ' + call), (0, []))
+        self.assertEqual(self.warnings("", 'toD: "log:${header.tenant}"'), (0, []))
+        self.assertEqual(self.warnings("&tenantScope=keys", 'to: "outbox:y"', '- from: { uri: "outbox:y", steps: [to: "direct:on-book"] }'), (0, shared))
+        self.assertEqual(self.warnings("&tenantScope=all&tenantKind=database", call)[0], 78)
 
 
 class Databases(Scenarios, unittest.TestCase):
@@ -196,8 +398,30 @@ class Databases(Scenarios, unittest.TestCase):
         self.cluster.sql(f"ALTER DATABASE {self.place('down')} ALLOW_CONNECTIONS true")
         self.arrive(held)
 
+    def test_a_database_can_be_copied_renamed_and_dropped(self):
+        self.add("a")
+        self.relay()
+        self.arrive(self.write("a", 1))
+        for tenant in "copy", "b":
+            self.addCleanup(self.drop, tenant)
+        for statement, served in ((f"CREATE DATABASE {self.place('copy')} TEMPLATE {self.place('a')}", "copy"),
+                                  (f"ALTER DATABASE {self.place('copy')} RENAME TO {self.place('b')}", "b"),
+                                  (f"DROP DATABASE {self.place('b')}", "a")):
+            # The server waits only 5 s for the relay.
+            until(lambda statement=statement: subprocess.run([*self.cluster.client, statement]).returncode == 0, statement)
+            self.arrive(self.write(served, 1))
 
-class Mysql(Scenarios, unittest.TestCase):
+    def test_a_removed_tenant_loses_its_connection(self):
+        self.add("a")
+        self.cluster.sql(f"CREATE TABLE customers AS SELECT '{self.prefix}a' AS place")
+        self.relay("tenantQuery=SELECT place FROM customers")
+        self.arrive(self.write("a", 1))
+        self.cluster.sql("DELETE FROM customers")
+        until(lambda: self.cluster.count(f"pg_stat_activity WHERE datname = '{self.prefix}a'") == 0, "no connection")
+        until(lambda: self.cluster.count("drom_lease WHERE resource LIKE '%:tenants:%:%:%'") == 0, "no note")
+
+
+class Mysql(InSchemas, unittest.TestCase):
     kind, noun, quote = "mysql", "DATABASE", "`"
 
     def client(self, tenant):

@@ -58,7 +58,7 @@ class BlockSaga final : public Saga {
       co_return Error(ErrorKind::config,
                       "a saga block cannot begin inside an open SQLite transaction",
                       "put it before the first SQL step, or use a saga with named steps");
-    const Result<Value> input = store_options(options, trace_of(by));
+    const Result<Value> input = store_options(options, by);
     if (!input) co_return input.error();
     const Result<std::vector<sql::Rows>> done =
         co_await node_.store.run(joining(step, *input), nullptr);

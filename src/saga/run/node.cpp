@@ -2,6 +2,7 @@
 
 #include "durable/stored_message.hpp"
 #include "machines/verdict.hpp"
+#include "spi/attachments/tenant.hpp"
 
 namespace drom::saga {
 namespace {
@@ -125,9 +126,10 @@ Hold::~Hold() {
   node->look_at(node->shard.clock.steady() + kInterruptedPause);
 }
 
-Result<Value> store_options(const Object& options, TracePtr trace) {
+Result<Value> store_options(const Object& options, const Exchange& by) {
   Exchange carrier;
-  set_trace(carrier, std::move(trace));
+  set_trace(carrier, trace_of(by));
+  set_tenant(carrier, tenant_of(by));
   for (const auto& [name, value] : options) carrier.message.headers.set(name, value);
   Result<std::string> bytes = durable::store_message(carrier);
   if (!bytes) return bytes.error();

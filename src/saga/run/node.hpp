@@ -127,7 +127,7 @@ class Place {
 };
 
 // The options of a saga or block as a stored message.
-Result<Value> store_options(const Object& options, TracePtr trace = nullptr);
+Result<Value> store_options(const Object& options, const Exchange& by = Exchange());
 
 // For sagas of the node's own service whose name these routes lack.
 void report_undefined(const Node& node, const std::string& name, int64_t count);

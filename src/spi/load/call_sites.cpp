@@ -108,7 +108,7 @@ CallSites::Reach CallSites::reach(Range range, bool ends_at_stores) const {
 }
 
 CallSites::Receivers CallSites::of_route(const std::string& id) {
-  constexpr unsigned kAny = 1, kMessageIds = 2, kThirdParty = 4;
+  constexpr unsigned kAny = 1, kMessageIds = 2, kThirdParty = 4, kOutbox = 8;
   const auto receiver_of = [this](size_t send) {
     Producer* const producer = graph_.calls()[send].producer;
     return producer ? interface_of<Receiver>(*producer) : nullptr;
@@ -117,10 +117,11 @@ CallSites::Receivers CallSites::of_route(const std::string& id) {
     unsigned out = 0;
     for (size_t i = route.calls.begin; i < route.calls.end; ++i) {
       if (graph_.calls()[i].kind == RouteGraph::Call::Kind::computed)
-        out |= kAny | kMessageIds | kThirdParty;
+        out |= kAny | kMessageIds | kThirdParty | kOutbox;
       if (const auto* const receiver = receiver_of(i))
         out |= kAny | (receiver->traits_.message_ids ? kMessageIds : 0) |
-               (receiver->traits_.third_party ? kThirdParty : 0);
+               (receiver->traits_.third_party ? kThirdParty : 0) |
+               (receiver->traits_.stores && !receiver->traits_.message_ids ? kOutbox : 0);
     }
     return out;
   };
@@ -131,7 +132,8 @@ CallSites::Receivers CallSites::of_route(const std::string& id) {
   };
   if (receivers_.empty()) receivers_ = graph_.pass_to_callers(own, passes);
   const unsigned bits = receivers_.at(&graph_.routes().at(id));
-  return {(bits & kAny) != 0, (bits & kMessageIds) != 0, (bits & kThirdParty) != 0};
+  return {(bits & kAny) != 0, (bits & kMessageIds) != 0, (bits & kThirdParty) != 0,
+          (bits & kOutbox) != 0};
 }
 
 const CallSites::Targets& CallSites::of_block(const AsyncProcessor* block) {

@@ -26,6 +26,7 @@ class CallSites {
     bool any = false;
     bool message_ids = false;
     bool third_party = false;
+    bool outbox = false;
   };
 
   // While it lives, the sends that are built may run late or be skipped in a later attempt: a

@@ -49,11 +49,13 @@ struct Where {
   std::string process;  // a name or a pid
   FileOptions routes;
   std::string ca_file;
-  bool all_schemas = false;  // of the database at `url`
-  AddStores stores;          // of that database; null: all that it holds
-  bool needs_token = true;   // false: a port at `url` gets that of the environment, or none
-  bool names_choice = true;  // says on standard error which process it has chosen
-  bool any_twin = false;     // of several processes with the same stored work, any can answer
+  bool all_schemas = false;   // of the database at `url`
+  AddStores stores;           // of that database; null: all that it holds
+  bool adds_tenants = false;  // to these `stores`
+  bool each_tenant = false;   // see OfflineEngine::add_other_schemas()
+  bool needs_token = true;    // false: a port at `url` gets that of the environment, or none
+  bool names_choice = true;   // says on standard error which process it has chosen
+  bool any_twin = false;      // of several processes with the same stored work, any can answer
 };
 inline constexpr const char* kHowToOpenThePort =
     "a process is found if this user has started it with --management-port PORT";

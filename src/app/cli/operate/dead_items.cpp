@@ -67,8 +67,11 @@ Result<DeadItems> DeadItems::open(Client& client, const Options& options) {
   out.stores_ = *stores;
   out.complete_ = out.stores_["problems"].items().empty();
   std::string known;
+  Options asked = options;
+  if (options.scope == Scope::outbox && options.subscriber.empty())
+    asked.name = outbox_name(out.stores_, options.name);
   for (const Answer& store : out.stores_["stores"].items()) {
-    if (!in_scope(store, options)) continue;
+    if (!in_scope(store, asked)) continue;
     known += (known.empty() ? "" : ", ") + store["id"].text();
     if (options.store.empty() || options.store == store["id"].text() ||
         options.store == store["name"].text())

@@ -16,10 +16,10 @@ class OfflineClient final : public Client {
       : offline_(std::move(offline)), api_(admin::Api::make(offline_->engine(), false)) {}
   ~OfflineClient() override { offline_->engine().run_now(api_->stop()); }
   Engine& engine() override { return offline_->engine(); }
-  Result<void> add_other_schemas() {
+  Result<void> add_other_schemas(bool each_tenant) {
     Result<void> out;
     title = "the database";
-    engine().run_now(within_patience(offline_->add_other_schemas(out)));
+    engine().run_now(within_patience(offline_->add_other_schemas(out, each_tenant)));
     return out;
   }
 
@@ -55,9 +55,10 @@ std::unique_ptr<Client> offline_client(const Where& where, int& exit_code) {
   std::unique_ptr<OfflineEngine> offline =
       OfflineEngine::open(where.url, where.routes, exit_code, where.stores);
   if (!offline) return nullptr;
+  if (where.adds_tenants && !where.url.empty()) offline->add_tenants();
   auto client = std::make_unique<OfflineClient>(std::move(offline));
   if (!where.all_schemas || where.url.empty()) return client;
-  const Result<void> added = client->add_other_schemas();
+  const Result<void> added = client->add_other_schemas(where.each_tenant);
   if (added) return client;
   exit_code = fail(added.error());
   return nullptr;

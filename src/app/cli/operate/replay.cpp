@@ -66,7 +66,8 @@ int replay_sent(Client& client, const Options& options) {
         Error(ErrorKind::config, "say which events", "give ids, --key, --type, --from or --to"));
   const Result<DeadItems> all = DeadItems::open(client, sent);
   if (!all) return fail(all.error());
-  const Result<Answer> outbox = chosen_outbox(client, all->stores(), options.name);
+  const Result<Answer> outbox =
+      chosen_outbox(client, all->stores(), outbox_name(all->stores(), options.name));
   if (!outbox) return fail(outbox.error());
   if (const Result<void> fine = check_replay(*outbox, options.subscriber); !fine)
     return fail(fine.error());

@@ -6,6 +6,7 @@
 #include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_print.hpp"
 #include "durable/bucket_owner.hpp"
+#include "outbox/relay/tenants/tenants.hpp"
 #include "spi/stored_work.hpp"
 
 namespace drom::cli::operate {
@@ -73,6 +74,17 @@ Result<Answer> read_stores(Client& client) {
   if (!stores) return stores;
   for (const Answer& problem : (*stores)["problems"].items()) note("warning: " + problem.text());
   return stores;
+}
+
+std::string outbox_name(const Answer& stores, const std::string& name) {
+  const auto exists = [&](const std::string& wanted) {
+    return std::ranges::any_of(stores["stores"].items(), [&](const Answer& store) {
+      const std::string own = store["name"].text();
+      return store["kind"].text() == "outbox" && (wanted == own || wanted == "outbox_" + own);
+    });
+  };
+  const std::string of_tenants = name + std::string(outbox::kTenantStore);
+  return !exists(name) && exists(of_tenants) ? of_tenants : name;
 }
 
 std::string count_text(const Answer& store, std::string_view phase) {

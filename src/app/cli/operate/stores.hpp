@@ -7,6 +7,8 @@ namespace drom::cli::operate {
 
 // GET stores. Warns of those that could not be found.
 Result<Answer> read_stores(Client& client);
+// The name of the tenants' store, if only they have an outbox `name`; else `name`.
+std::string outbox_name(const Answer& stores, const std::string& name);
 // The counts of all stores by phase, from GET stores.
 void print_stores(const Answer& stores);
 // "17", or "10000+".

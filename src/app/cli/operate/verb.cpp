@@ -45,7 +45,8 @@ int ask_one(const Options& given, const Command& command) {
   // A selection such as --all must not reach the work of other applications.
   Where where = options.where;
   where.any_twin = true;
-  if (options.store.find_first_of(":@") != std::string::npos) where.all_schemas = true;
+  if (options.store.find_first_of(":@") != std::string::npos)
+    where.all_schemas = where.each_tenant = true;
   const std::unique_ptr<Client> client = connect_one(where, code);
   return client ? command(*client, options) : code;
 }

@@ -1,5 +1,6 @@
 #include "eip/bean_methods.hpp"
 #include "eip/steps/aggregate/aggregate_spec.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -19,12 +20,12 @@ class ControllerCall final : public AsyncProcessor {
         exchange.fail(std::move(value.error()));
         continue;
       }
-      const std::string key = value->to_text();
+      const std::string prefix = tenant_key(exchange, ""), key = prefix + value->to_text();
       const std::string* const only = key_ ? &key : nullptr;
       size_t groups = 0;
-      for (const auto& [step, act] : controller_.steps) groups += act(action_, only);
+      for (const auto& [step, act] : controller_.steps) groups += act(action_, only, prefix);
       for (const auto& [step, act] : controller_.stored) {
-        const Result<size_t> ended = co_await act(action_, only, exchange.unit);
+        const Result<size_t> ended = co_await act(action_, only, prefix, exchange.unit);
         if (!ended) exchange.fail(ended.error());
         if (ended) groups += *ended;
       }

@@ -6,6 +6,7 @@
 #include "eip/holding_step.hpp"
 #include "eip/steps/aggregate/aggregate_spec.hpp"
 #include "machines/aggregator.hpp"
+#include "spi/attachments/tenant.hpp"
 
 namespace drom::durable {
 struct AggregationRepository;
@@ -127,6 +128,7 @@ struct Options {
                          "such messages pass"),
                    "org.apache.camel.CamelExchangeException");
     }
+    if (tenant_of(exchange)) *key = tenant_key(exchange, text);
     if (take_flag(exchange.message.headers, kCompleteAllInclusive)) return Value(List(1, *key));
     return key;
   }
@@ -134,7 +136,7 @@ struct Options {
   Result<void> judge(Exchange& exchange, const std::string& key, size_t count, const Scope& scope,
                      GroupArrival& arrival) const {
     exchange.properties.set(kSize, static_cast<int64_t>(count));
-    exchange.properties.set(kKey, key);
+    exchange.properties.set(kKey, plain_key(exchange, key));
     if (counts_first_body && (exchange.message.body.is_text() || exchange.message.body.is_bytes()))
       return Error(
           ErrorKind::config,

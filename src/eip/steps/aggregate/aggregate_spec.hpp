@@ -8,12 +8,14 @@ namespace drom {
 // Ends open groups on request. Routes call it with the step `bean`.
 struct AggregateController {
   enum class Action : uint8_t { complete, discard };
-  // Acts on the group of the key, or on all if it is null. Returns the number of groups.
-  using Target = std::function<size_t(Action action, const std::string* key)>;
+  // Acts on the group of the key, or if it is null on all whose keys begin with `prefix`. Returns the
+  // number of groups.
+  using Target =
+      std::function<size_t(Action action, const std::string* key, const std::string& prefix)>;
   std::map<const void*, Target> steps;
   // The same for steps with a durable repository.
-  using StoredTarget =
-      std::function<async<Result<size_t>>(Action action, const std::string* key, UnitOfWork* unit)>;
+  using StoredTarget = std::function<async<Result<size_t>>(Action action, const std::string* key,
+                                                           std::string prefix, UnitOfWork* unit)>;
   std::map<const void*, StoredTarget> stored;
 };
 

@@ -192,16 +192,17 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
   }
 
   async<> end_all(Exchange& exchange, CompletedBy by, std::string except) {
-    const Result<size_t> ended = co_await intake_.end_all(by, std::move(except), exchange.unit);
+    const Result<size_t> ended =
+        co_await intake_.end_all(by, tenant_key(exchange, ""), std::move(except), exchange.unit);
     if (!ended) exchange.fail(ended.error());
   }
 
   async<Result<size_t>> control(AggregateController::Action action, const std::string* key,
-                                UnitOfWork* unit) {
+                                std::string prefix, UnitOfWork* unit) {
     if (unit && repository_.data_source.empty()) co_return cannot_join(repository_);
     std::optional<CompletedBy> by;
     if (action == AggregateController::Action::complete) by = CompletedBy::force;
-    if (!key) co_return co_await intake_.end_all(by, "", unit);
+    if (!key) co_return co_await intake_.end_all(by, std::move(prefix), "", unit);
     std::vector<std::string> keys;
     if (key->size() <= durable::kKeyBytesMax) keys.push_back(*key);
     co_return co_await intake_.submit(Request::Kind::end, std::move(keys), by, unit);
@@ -252,7 +253,7 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     const size_t flushes = flushes_;
     Result<size_t> ended = size_t{0};
     if (flushes > 0 && o_.forces_on_stop)
-      ended = co_await intake_.end_all(CompletedBy::force, "", nullptr);
+      ended = co_await intake_.end_all(CompletedBy::force, "", "", nullptr);
     if (!ended) co_return ended.error();
     Result<durable::DueKeys> due = co_await store_.due(kDueMax);
     if (!due) co_return due.error();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "eip/grouped_messages.hpp"
+#include "spi/attachments/tenant.hpp"
 
 namespace drom {
 namespace {
@@ -44,6 +45,7 @@ Result<void> GroupContent::add(const MergeRule& rule, const Exchange& part, size
     return merged ? *merged->error : merged.error();
   }
   merged_ = std::move(*merged);
+  set_tenant(*merged_, tenant_of(part));  // a strategy can return a new exchange
   return {};
 }
 
@@ -57,11 +59,13 @@ void GroupContent::undo(const MergeRule& rule) {
   if (!backup) return merged_.reset();
   backup->parts.pop_back();
   merged_ = std::move(backup->merged);
+  const OwnTenantPtr tenant = tenant_of(*merged_);
   for (Exchange& part : backup->parts) {
     Result<Exchange> merged = merge(*rule.strategy, std::exchange(merged_, {}), std::move(part));
     merged_ = merged ? std::move(*merged) : Exchange();
     if (!merged) merged_->fail(merged.error());
     if (merged_->failed()) return;
+    set_tenant(*merged_, tenant);
   }
 }
 

@@ -96,8 +96,8 @@ async<Result<size_t>> Intake::submit(Request::Kind kind, std::vector<std::string
   co_return groups;
 }
 
-async<Result<size_t>> Intake::end_all(std::optional<CompletedBy> by, std::string except,
-                                      UnitOfWork* unit) {
+async<Result<size_t>> Intake::end_all(std::optional<CompletedBy> by, std::string prefix,
+                                      std::string except, UnitOfWork* unit) {
   size_t groups = 0;
   std::string after;
   for (bool more = true; more;) {
@@ -105,7 +105,8 @@ async<Result<size_t>> Intake::end_all(std::optional<CompletedBy> by, std::string
     if (!keys) co_return keys.error();
     more = keys->size() >= kKeysInPage;
     if (more) after = keys->back();
-    std::erase(*keys, except);
+    std::erase_if(*keys,
+                  [&](const auto& key) { return key == except || !key.starts_with(prefix); });
     Result<size_t> ended = co_await submit(Request::Kind::end, std::move(*keys), by, unit);
     if (!ended) co_return ended;
     groups += *ended;

@@ -48,8 +48,8 @@ class Intake {
   // These two return how many of the keys had an open group.
   async<Result<size_t>> submit(Request::Kind kind, std::vector<std::string> keys,
                                std::optional<CompletedBy> by, UnitOfWork* unit);
-  async<Result<size_t>> end_all(std::optional<CompletedBy> by, std::string except,
-                                UnitOfWork* unit);
+  async<Result<size_t>> end_all(std::optional<CompletedBy> by, std::string prefix,
+                                std::string except, UnitOfWork* unit);
 
   size_t open_groups = 0;  // as last counted, with the own changes since
 

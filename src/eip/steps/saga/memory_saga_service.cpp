@@ -11,6 +11,7 @@
 #include "rt/wait_list.hpp"
 #include "spi/attachments/held_permits.hpp"
 #include "spi/attachments/required_call.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/background_work.hpp"
 #include "spi/call_id.hpp"
 #include "spi/step_support.hpp"
@@ -62,7 +63,8 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
       co_return saga_error("the saga has " + std::to_string(entries_.size()) + " steps",
                            "raise maxSteps of the saga service");
     if (!progress_.enlist()) co_return too_late("begin");
-    entries_.push_back({&step, std::move(options), by.serial, by.depth, trace_of(by)});
+    entries_.push_back(
+        {&step, std::move(options), by.serial, by.depth, trace_of(by), tenant_of(by)});
     if (step.timeout) set_deadline(std::min(deadline_, all_.shard.clock.steady() + *step.timeout));
     co_return Result<void>();
   }
@@ -105,6 +107,7 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
     uint64_t serial;
     uint16_t depth;  // a compensation that begins the same saga again ends at the limit of calls
     TracePtr trace;
+    OwnTenantPtr tenant;
     std::shared_ptr<SagaInput> input = nullptr;
     std::optional<Result<void>> answer = std::nullopt;  // of call_each_once(), until it is judged
   };
@@ -199,6 +202,7 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
     const Shard& shard = all_.shard;
     Exchange exchange = entry.input ? entry.input->exchange.copy() : Exchange();
     set_trace(exchange, entry.trace);
+    set_tenant(exchange, entry.tenant);
     exchange.serial = entry.serial;
     exchange.depth = entry.depth;
     exchange.created = shard.clock.wall();

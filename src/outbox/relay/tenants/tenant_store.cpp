@@ -1,5 +1,7 @@
 #include "outbox/relay/tenants/tenant_store.hpp"
 
+#include "outbox/relay/tenants/noted_tenants.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "sql/driver.hpp"
 
 namespace drom::outbox {
@@ -93,6 +95,10 @@ void TenantStore::close() {
 async<Result<milliseconds>> TenantStore::find_tenants() {
   const Result<void> listed = co_await tenants_.refresh();
   if (!listed) co_return listed.error();
+  // An open connection would keep the database from being dropped. A late mark opens it again.
+  for (const auto all = served_; const auto& [number, served] : all)
+    if (served->tenant->removed && served->tenant->own && !served->visited)
+      co_await served->tenant->own->close();
   const SteadyTime now = s_.clock.steady();
   std::erase_if(served_, [&](const auto& one) {
     return one.second->tenant->removed && one.second->visit_at + kKeepRemoved < now;
@@ -103,7 +109,20 @@ async<Result<milliseconds>> TenantStore::find_tenants() {
   for (const auto& [number, served] : served_)
     if (served->visited && served->visit_at + kSilent < now)
       tenants_.note(*served->tenant, served->tenant->failure, "its table does not answer");
+  const Result<void> noted = co_await note_changes();
+  if (!noted) co_return noted.error();
   co_return kListEvery;
+}
+
+async<Result<void>> TenantStore::note_changes() {
+  std::set<std::string> places;
+  for (const auto& [place, tenant] : tenants_.all())
+    if (tenant->database) places.insert(place);
+  if (noted_ == places) co_return Result<void>();
+  const Result<void> noted =
+      co_await note_tenants(s_.database, tenants_.resource(), options_.tenants.databases, places);
+  if (noted) noted_ = std::move(places);
+  co_return noted;
 }
 
 async<Result<milliseconds>> TenantStore::find_work() {
@@ -234,7 +253,8 @@ async<> TenantStore::visit(ServedPtr served, DataTrip trip) {
   Tenant& tenant = *served->tenant;
   const auto tokens = tokens_;
   Result<void> ready;
-  if (!served->store) ready = co_await prepare(*served);
+  if (tenant.own) ready = co_await tenant.own->open();
+  if (ready && !served->store) ready = co_await prepare(*served);
   Error failure = ready ? Error() : ready.error();
   relay::DataAnswer answer;
   if (ready) answer = co_await served->store->data(trip, &failure);
@@ -332,6 +352,10 @@ Result<Exchange> TenantStore::restore(RelayRow row) const {
   out->sequence = std::move(sequence);
   for (const char* const name : {"tenant", "outbox.tenant"})
     out->message.headers.set(name, served->second->tenant->name);
+  if (options_.tenants.own_keys)
+    set_tenant(*out, std::make_shared<OwnTenant>(
+                         OwnTenant{served->second->tenant->place,
+                                   options_.tenants.own_sql ? s_.database.name() : ""}));
   return out;
 }
 

@@ -57,6 +57,7 @@ class TenantStore final : public RelayStore {
 
   async<Result<milliseconds>> find_work();
   async<Result<milliseconds>> find_tenants();
+  async<Result<void>> note_changes();
   template <class Mark>
   void hand_out(std::vector<Mark> marks, std::vector<Mark> DataTrip::* list);
   std::vector<ServedPtr> choose_readers(const ReadRequest& read);
@@ -75,7 +76,8 @@ class TenantStore final : public RelayStore {
   sql::Leases leases_;
   std::string server_;  // see StoreOptions
   std::array<int64_t, kLeaseBuckets> tokens_{};
-  std::map<int64_t, ServedPtr> served_;  // by number
+  std::map<int64_t, ServedPtr> served_;         // by number
+  std::optional<std::set<std::string>> noted_;  // see noted_tenants.hpp
   PeriodicTask work_, listing_, checks_;
   WaitList visit_ended_;
   bool awaiting_ = false;

@@ -1,7 +1,6 @@
 // The tables of all tenants as one store of work. A sweep finds those that are worth asking. Pages go
 // from tenant to tenant, and an order is one transaction for each.
 #include "base/text.hpp"
-#include "outbox/operate/outbox_work.hpp"
 #include "outbox/relay/tenants/tenants.hpp"
 
 namespace drom::outbox {
@@ -180,6 +179,18 @@ async<Result<work::WorkBoard::Stores>> the_store(std::shared_ptr<work::StoredWor
   co_return work::WorkBoard::Stores(1, store);
 }
 
+struct TenantStoreNames {
+  std::map<std::string, int> uses;
+};
+
+}  // namespace
+
+std::shared_ptr<work::StoredWork> make_tenant_work(const OutboxServices& services,
+                                                   WorkTable model) {
+  model.tenant_leases = &services.database;
+  return std::make_shared<TenantWork>(services, std::move(model));
+}
+
 async<Result<work::WorkBoard::Stores>> report_tenants(Tenants& tenants) {
   const Result<void> known = co_await tenants.survey();
   if (!known) co_return known.error();
@@ -187,24 +198,16 @@ async<Result<work::WorkBoard::Stores>> report_tenants(Tenants& tenants) {
   co_return Error(ErrorKind::transient, tenants.trouble());
 }
 
-struct TenantStoreNames {
-  std::map<std::string, int> uses;
-};
-
-}  // namespace
-
 void add_tenant_store(Lifetime& engine, const OutboxServices& services,
                       const OutboxOptions& options, const std::string& route) {
-  std::string name = options.uri.substr(options.uri.find(':') + 1) + ".tenants";
+  std::string name = options.uri.substr(options.uri.find(':') + 1) + std::string(kTenantStore);
   const int uses = ++engine.shared<TenantStoreNames>(std::make_shared<TenantStoreNames>).uses[name];
   if (uses > 1) name += std::to_string(uses);
-  const auto store =
-      std::make_shared<TenantWork>(services, WorkTable{.shape = shape_of(options),
-                                                       .name = name,
-                                                       .target = route,
-                                                       .sent = options.sent,
-                                                       .retention = options.retention,
-                                                       .tenant_leases = &services.database});
+  const auto store = make_tenant_work(services, {.shape = shape_of(options),
+                                                 .name = name,
+                                                 .target = route,
+                                                 .sent = options.sent,
+                                                 .retention = options.retention});
   work::WorkBoard& board = work::WorkBoard::of(engine);
   board.add("tables of " + name, [store] { return the_store(store); });
   board.add(name, [tenants = services.tenants] { return report_tenants(*tenants); });

@@ -3,7 +3,6 @@
 #include <fnmatch.h>
 
 #include "base/text.hpp"
-#include "outbox/operate/outbox_work.hpp"
 #include "rt/run_all.hpp"
 #include "sql/column.hpp"
 #include "sql/driver.hpp"
@@ -67,13 +66,29 @@ async<Result<void>> Tenants::refresh() {
     const std::string place = row.empty() ? "" : row[0].to_text();
     const bool matches =
         !which.query.empty() || ::fnmatch(which.pattern.c_str(), place.c_str(), 0) == 0;
-    if (place.empty() || !matches || listed.contains(place)) continue;
+    if (place.empty() || !matches || listed.contains(place) || (only && !only->contains(place)))
+      continue;
     auto known = all_.extract(place);
     const TenantPtr& tenant = listed[place] = known ? known.mapped() : make(place);
     tenant->name = row.size() > 1 && !row[1].is_null() ? row[1].to_text() : place;
   }
   for (const auto& [place, gone] : std::exchange(all_, std::move(listed))) gone->removed = true;
+  if (which.databases && sql_.wanted) co_await leave_wanted();
   co_return Result<void>();
+}
+
+async<> Tenants::leave_wanted() {
+  const Result<sql::Rows> rows = co_await database_.execute(sql_.wanted(), List());
+  // After an error the connections stay, and that statement fails with its own message.
+  std::set<std::string> wanted;
+  if (rows)
+    for (const List& row : rows->rows) wanted.insert(row[0].to_text());
+  for (const auto all = all_; const auto& [place, tenant] : all) {
+    tenant->wanted = tenant->own && wanted.contains(place);
+    if (!tenant->wanted) continue;
+    note(*tenant, tenant->unreadable, "its database is being dropped, renamed or copied");
+    co_await tenant->own->close();
+  }
 }
 
 async<Result<void>> Tenants::ask(std::vector<TenantPtr> some, const TableQuestion& question,
@@ -102,6 +117,7 @@ async<> Tenants::ask_alone(TenantPtr tenant, const TableQuestion& question, cons
     if (is_among(asked.error().type, {"42P01", "42S02"})) why = "it is not migrated: " + why;
     if (is_among(asked.error().type, {"55P03", "70100"})) why = "it is locked: " + why;
   }
+  if (tenant->wanted) co_return;
   note(*tenant, tenant->unreadable, std::move(why));
   tenant->checks = asked ? 0 : tenant->checks + 1;
   if (!asked) tenant->check_at = clock_.steady() + kCheckAgain.delay(tenant->checks, 0);
@@ -133,7 +149,8 @@ async<> Tenants::recheck() {
   const TableQuestion question = has_due();
   const Found nobody;
   for (const auto all = all_; const auto& [place, tenant] : all)
-    if (tenant->database && !tenant->unreadable.empty() && tenant->check_at <= clock_.steady())
+    if (tenant->database && !tenant->wanted && !tenant->unreadable.empty() &&
+        tenant->check_at <= clock_.steady())
       co_await ask_alone(tenant, question, nobody);
 }
 

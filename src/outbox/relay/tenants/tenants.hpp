@@ -2,6 +2,7 @@
 // Its relay and the operator's pages share it. Calls can overlap; event loop thread.
 #pragma once
 
+#include "outbox/operate/outbox_work.hpp"
 #include "outbox/relay/relay.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 
@@ -17,6 +18,7 @@ struct Tenant {
   std::shared_ptr<sql::Database> own{};       // the data source of its database
   std::shared_ptr<sql::Database> database{};  // for its statements; null if its name is refused
   bool removed = false;
+  bool wanted = false;       // see TenantSql; nothing connects to it
   std::string unreadable{};  // why; it is left out of sweeps
   std::string failure{};     // of the relay
   int checks = 0;            // that have failed in a row
@@ -35,7 +37,7 @@ class Tenants {
 
   Tenants(const OutboxServices& services, const OutboxOptions& options);
 
-  // Lists them anew. After an error the old list stays.
+  // Lists them anew, and closes the connections that are in the way. After an error the old list stays.
   async<Result<void>> refresh();
   // Asks the readable tenants, many in one statement, and reports each answer above 0. A tenant
   // whose table fails becomes unreadable. Fails only if the data source is away.
@@ -56,9 +58,11 @@ class Tenants {
   // Sets one of the tenant's two troubles, and logs a change.
   void note(Tenant& tenant, std::string& field, std::string why) const;
 
-  bool watched = false;  // a relay keeps it up to date
+  bool watched = false;                       // a relay keeps it up to date
+  std::optional<std::set<std::string>> only;  // of the listed places
 
  private:
+  async<> leave_wanted();
   TenantPtr make(const std::string& place);
   async<Result<void>> ask(std::vector<TenantPtr> some, const TableQuestion& question,
                           const Found& found);
@@ -77,7 +81,13 @@ class Tenants {
   SteadyTime surveyed_until_ = SteadyTime::min();
 };
 
-// Puts all tables on the WorkBoard as one store, whose items are PLACE:ID.
+inline constexpr std::string_view kTenantStore = ".tenants";  // ends the name of the store
+
+// All tables of `services.tenants` as one store, whose items are PLACE:ID.
+std::shared_ptr<work::StoredWork> make_tenant_work(const OutboxServices& services, WorkTable model);
+// A finder without stores, whose error names the tenants in trouble.
+async<Result<work::WorkBoard::Stores>> report_tenants(Tenants& tenants);
+// Puts both on the WorkBoard.
 void add_tenant_store(Lifetime& engine, const OutboxServices& services,
                       const OutboxOptions& options, const std::string& route);
 

@@ -13,6 +13,7 @@ using sql::Piece;
 struct TenantSql {
   Piece<0> schemas;    // their names, but for the server's and those of the session
   Piece<0> databases;  // the same, if they need connections of their own
+  Piece<0> wanted;     // those that a statement is about to drop, rename or copy
   // One of these two keeps a statement from waiting long for a lock.
   Piece<0> settings;  // for the rest of a transaction
   Piece<0> select;    // in place of that word

@@ -192,6 +192,7 @@ constexpr TenantSql kMysqlTenants = {
         "SELECT schema_name FROM information_schema.schemata WHERE schema_name NOT IN ('mysql', "
         "'sys', 'information_schema', 'performance_schema', coalesce(database(), ''))",
     .databases = "",
+    .wanted = "",
     .settings = "",
     .select =
         "/*M! SET STATEMENT max_statement_time = 0.3 FOR */ SELECT /*+ MAX_EXECUTION_TIME(300) */",

@@ -102,6 +102,10 @@ constexpr TenantSql kPostgresTenants = {
     .databases =
         "SELECT datname::text FROM pg_database WHERE NOT datistemplate AND datname NOT IN "
         "('postgres', current_database())",
+    // Such a statement holds this lock while it waits 5 s for the other sessions to end.
+    .wanted =
+        "SELECT d.datname::text FROM pg_locks AS l JOIN pg_database AS d ON d.oid = l.objid WHERE "
+        "l.classid = 'pg_database'::regclass AND l.mode IN ('ShareLock', 'AccessExclusiveLock')",
     .settings =
         "SELECT set_config('lock_timeout', '100', true), set_config('enable_seqscan', 'off', true), "
         "set_config('enable_bitmapscan', 'off', true), set_config('jit', 'off', true)",

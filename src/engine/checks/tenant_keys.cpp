@@ -1,0 +1,150 @@
+// Follows the messages of each source with tenants through the routes, and warns of the keys that
+// they meet after their tenant is no longer attached, or where it never was.
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+#include "base/text.hpp"
+#include "engine/checks/checks.hpp"
+#include "engine/uri.hpp"
+#include "expr/guess.hpp"
+#include "spi/attachments/tenant.hpp"
+#include "spi/route_graph.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom {
+namespace {
+
+std::string_view written_text(const OptionText& option) {
+  return option.is_expression ? option.expression.text : option.text;
+}
+
+bool mentions_name(std::string_view text, std::string_view word) {
+  const auto is_letter = [&](size_t at) {
+    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
+  };
+  for (size_t at = text.find(word); at != kNone; at = text.find(word, at + 1))
+    if (!is_letter(at - 1) && !is_letter(at + word.size())) return true;
+  return false;
+}
+
+// An event id is a UUID, unless the application writes another.
+bool is_unique(std::string_view key) {
+  return std::ranges::any_of(std::array{"eventId", "CamelDeliveryId", "SagaKey"},
+                             [key](const char* id) { return mentions_name(key, id); });
+}
+
+std::vector<const StepSpec*> nodes_of_route(const RouteSpec& route) {
+  std::vector<const StepSpec*> out;
+  for (const auto* const part : {&route.steps, &route.on_exceptions, &route.arounds})
+    std::ranges::copy(enabled_nodes(*part), std::back_inserter(out));
+  return out;
+}
+
+class TenantKeys {
+ public:
+  TenantKeys(const ContextSpec& spec, BuildContext& context, Diagnostics& out)
+      : graph_(RouteGraph::of(context)), registry_(context.registry()), out_(out) {
+    for (const StepSpec* const node : enabled_nodes(spec))
+      if (const OptionText* const value = node->find("expression");
+          value && !node->text("name").empty() && names_tenant(written_text(*value)))
+        derived_.push_back(ascii_lower(node->text("name")));
+  }
+
+  // The routes that `route` hands messages to, in a call or through a queue.
+  std::set<const RouteGraph::Route*> next_routes(const std::string& id,
+                                                 const RouteSpec& route) const {
+    std::set<const RouteGraph::Route*> out;
+    const RouteGraph::Range calls = graph_.routes().at(id).calls;
+    for (size_t i = calls.begin; i < calls.end; ++i)
+      for (const RouteGraph::Route* const called : graph_.consumers(graph_.calls()[i].source))
+        out.insert(called);
+    for (const StepSpec* const node : nodes_of_route(route)) {
+      const StepTraits traits = traits_of(*node, registry_);
+      const std::string_view uri = node->text("uri");
+      const size_t computed = uri.find("${");
+      if (traits.computes_uri && computed != kNone && computed > 0) {
+        const std::string_view start = uri.substr(0, std::min(computed, uri.find('?')));
+        for (const auto& [other, called] : graph_.routes())
+          if (called.uri.starts_with(start)) out.insert(&called);
+      } else if (traits.lists_targets || (traits.computes_uri && computed == 0)) {
+        for (const auto& [other, facts] : graph_.reach(id, false))
+          out.insert(&graph_.routes().at(other));
+      }
+    }
+    return out;
+  }
+
+  void check(const RouteSpec& route, const char* cure) const {
+    for (const StepSpec* const node : nodes_of_route(route)) {
+      const StepTraits traits = traits_of(*node, registry_);
+      const auto examine = [&](const std::string& name, std::string_view text, const Location& at) {
+        if (name == "correlation" || name == "timerKey" ||
+            (name == "correlationExpression" && traits.role == StepRole::groups))
+          warn_of(name, text, at, cure);
+        if (name == "expression" && traits.marks_duplicates && !is_unique(text))
+          warn_of("key", text, at, cure);
+      };
+      for (const auto* const options : {&node->options, &node->parameters})
+        for (const OptionText& option : *options)
+          examine(option.name, written_text(option), option.where);
+      if (const OptionText* const uri = node->find("uri"))
+        for (const auto& [name, text] : split_uri(uri->text).query) examine(name, text, uri->where);
+    }
+  }
+
+ private:
+  bool names_tenant(std::string_view written) const {
+    const std::string text = ascii_lower(written);
+    return text.find("tenant") != kNone || std::ranges::any_of(derived_, [&](const auto& name) {
+             return mentions_name(text, name);
+           });
+  }
+
+  // The text of a C++ function or of a placeholder is not known here.
+  void warn_of(const std::string& name, std::string_view text, const Location& where,
+               const char* cure) const {
+    if (text.empty() || text.find("{{") != kNone || names_tenant(text)) return;
+    out_.warning(code_of(Guess::mixed_tenants), where,
+                 "all tenants share this " + name + ", so their equal values are taken for one",
+                 cure);
+  }
+
+  const RouteGraph& graph_;
+  const Registry& registry_;
+  Diagnostics& out_;
+  std::vector<std::string> derived_;  // values that a step makes from the tenant
+};
+
+}  // namespace
+
+void check_tenant_keys(const ContextSpec& spec, std::span<const BuiltRoute> routes,
+                       BuildContext& context, Diagnostics& out) {
+  enum class Tenant : uint8_t { never, attached, lost };
+  std::vector<std::pair<std::string, Tenant>> open;
+  for (const auto& [id, attaches] : TenantSources::of(context).routes)
+    open.emplace_back(id, attaches ? Tenant::attached : Tenant::never);
+  if (open.empty()) return;
+  std::map<std::string, const RouteSpec*> specs;
+  for (size_t i = 0; i < spec.routes.size(); ++i) specs[routes[i].runner->id()] = &spec.routes[i];
+  const TenantKeys keys(spec, context, out);
+  std::set<std::pair<std::string, Tenant>> seen;
+  while (!open.empty()) {
+    const auto [id, tenant] = open.back();
+    open.pop_back();
+    if (!specs.contains(id) || !seen.emplace(id, tenant).second) continue;
+    if (tenant != Tenant::attached)
+      keys.check(*specs[id],
+                 tenant == Tenant::never
+                     ? "set tenantScope=keys on the source, or begin it with ${header.tenant}/"
+                     : "begin it with ${header.tenant}/, because tenantScope ends at an outbox or "
+                       "a broker");
+    for (const RouteGraph::Route* const next : keys.next_routes(id, *specs[id])) {
+      const bool inside =
+          next->is_inline || (next->component && next->component->in_process != InProcess::no);
+      open.emplace_back(next->id, inside || next->id == id ? tenant : Tenant::lost);
+    }
+  }
+}
+
+}  // namespace drom
