@@ -64,6 +64,8 @@ constexpr CatalogSql kSqliteCatalog = {
     .ignores_case = true,
     .own_tables = "",
     .own_name = "(SELECT file FROM pragma_database_list WHERE name = 'main')",
+    .enter_schema = "",
+    .leave_schema = "",
     .explain = explain_plainly,
     .lacks_setting = "",
     .all_columns =
