@@ -69,7 +69,7 @@ export function Attempts({ path, onOpen }: { path: string; onOpen: (id: number) 
       <input
         type="search"
         aria-label="Search by event"
-        placeholder="The whole ID, type or key of an event, then Enter"
+        placeholder="ID, type or key of an event"
         onChange={(change) => find(change.currentTarget.value)}
         onInput={(input) => input.currentTarget.value || find("")}
       />

@@ -169,6 +169,8 @@ async<Result<Value>> resend_failed(Loaded& call) {
   if (!newest) co_return newest.error();
   int64_t after = 0, count = 0;
   while (true) {
+    const Result<void> turn = co_await take_turn(call);
+    if (!turn) co_return turn.error();
     List params{after, sql::integer(newest->front()[0]), call.argument("since"), kResentPerStep};
     Result<std::vector<LoggedAttempt>> found = co_await read_attempts(
         call, true,
@@ -177,7 +179,8 @@ async<Result<Value>> resend_failed(Loaded& call) {
     if (!found) co_return found.error();
     const int64_t size = std::ssize(*found);
     if (size > 0) after = found->back().seq;
-    const Result<void> queued = co_await queue_again(call, std::move(*found));
+    Result<void> queued = co_await queue_again(call, std::move(*found));
+    if (queued) queued = co_await end_turn(call);
     if (!queued) co_return queued.error();
     count += size;
     if (size < kResentPerStep) co_return Value(fields_of_json({{"queued", count}}));

@@ -15,10 +15,11 @@ std::string place_named(std::string_view environment, std::string_view database)
 
 }  // namespace
 
-CopyGuard::CopyGuard(const Tables& tables, std::string environment, Clock& clock)
+CopyGuard::CopyGuard(const Tables& tables, std::optional<std::string> environment, Clock& clock)
     : tables_(tables),
       clock_(clock),
-      environment_(std::move(environment)),
+      knows_environment_(environment.has_value()),
+      environment_(std::move(environment).value_or("")),
       own_name_(tables.syntax().catalog.own_name()),
       question_(tables.text("SELECT environment, place, " + own_name_ + " FROM {home}")) {}
 
@@ -31,7 +32,9 @@ void CopyGuard::judge(std::vector<List>& rows) {
   objection_.clear();
   if (const auto row = std::ranges::find(rows, kHomeColumns, &List::size); row != rows.end()) {
     home_ = place_named((*row)[0].raw(), (*row)[1].raw());
-    if (const std::string here = place_named(environment_, (*row)[2].raw()); here != home_)
+    if (const std::string here = place_named(
+            knows_environment_ ? std::string_view(environment_) : (*row)[0].raw(), (*row)[2].raw());
+        here != home_)
       objection_ = "no webhook is sent, as this can be a copy: the endpoints belong to " + home_ +
                    ", and this is " + here + " (if it is the original, or has no real customers " +
                    "any more, run `drom webhooks claim`)";
@@ -40,19 +43,22 @@ void CopyGuard::judge(std::vector<List>& rows) {
   since_ = objection_.empty() ? kNotWaiting : std::min(since_, clock_.steady());
 }
 
+async<Result<void>> CopyGuard::read(Exchange& caller) {
+  durable::Trip trip = tables_.trip(caller);
+  trip.add(question_, {});
+  Result<std::vector<List>> rows = co_await tables_.read(caller, std::move(trip));
+  if (!rows) co_return rows.error();
+  judge(*rows);
+  co_return Result<void>();
+}
+
 async<Result<void>> CopyGuard::check(Exchange& caller) {
   if (!tables_.is_extended()) co_return Result<void>();
-  for (const bool last : {false, true}) {
-    durable::Trip trip = tables_.trip(caller);
-    ask(trip);
-    Result<std::vector<List>> rows = co_await tables_.read(caller, std::move(trip));
-    if (!rows) co_return rows.error();
-    judge(*rows);
-    if (last || !home_.empty() || environment_.empty()) break;
-    const Result<void> written = co_await write(caller, false);
-    if (!written) co_return written;
-  }
-  co_return Result<void>();
+  Result<void> done = co_await read(caller);
+  if (!done || !home_.empty() || environment_.empty()) co_return done;
+  done = co_await write(caller, false);
+  if (done) done = co_await read(caller);
+  co_return done;
 }
 
 async<Result<void>> CopyGuard::write(Exchange& caller, bool anew) {

@@ -10,13 +10,16 @@ namespace drom::webhooks {
 
 class CopyGuard {
  public:
-  CopyGuard(const Tables& tables, std::string environment, Clock& clock);
+  // Without `environment`, only the name of the database is compared.
+  CopyGuard(const Tables& tables, std::optional<std::string> environment, Clock& clock);
 
   // Adds the question, whose row has fewer columns than that of an endpoint.
   void ask(durable::Trip& trip) const;
   // Takes its row out of the answers of such a trip.
   void judge(std::vector<List>& rows);
-  // Both, in a trip of its own. It writes the row if there is none, and `environment` is set.
+  // Both, in a trip of its own.
+  async<Result<void>> read(Exchange& caller);
+  // The same, and writes the row if there is none, and `environment` is not empty.
   async<Result<void>> check(Exchange& caller);
   // Makes this the original. Returns the environment and the database; empty: there is no guard.
   async<Result<std::string>> claim(Exchange& caller);
@@ -30,6 +33,7 @@ class CopyGuard {
 
   const Tables& tables_;
   Clock& clock_;
+  bool knows_environment_;
   std::string environment_, own_name_, question_, home_, objection_;
   SteadyTime since_ = kNotWaiting;
 };

@@ -214,6 +214,25 @@ TEST_F(Customers, AReceiverWithALimitOfItsOwnGetsAllAtThatRate) {
   EXPECT_EQ(all, 200);
 }
 
+TEST_F(Customers, EventsThatAloneGetTooManyRequestsHoldUpNoOthers) {
+  serve("allowPrivateAddresses: true");
+  size_t taken = 0;
+  mock("got").reply([&](Exchange& request) {
+    if (request.message.body.raw().starts_with("good")) return static_cast<void>(++taken);
+    request.message.headers.set("CamelHttpResponseCode", 429);
+    request.message.headers.set("Retry-After", "10");
+    request.stop();
+  });
+  ASSERT_TRUE(add("127.0.0.1").ok());
+  for (const char* const body : {"a", "b", "c"}) send("direct:publish", body);
+  pass(minutes(1));
+  for (size_t sent = 1; sent <= 40; ++sent) {
+    send("direct:publish", "good" + std::to_string(sent));
+    pass(milliseconds(5000));
+    if (sent > 8) ASSERT_EQ(taken, sent);
+  }
+}
+
 // They outlast the two minutes after which a quiet endpoint is forgotten.
 TEST_F(Customers, ARefusedEventKeepsItsScheduleBetweenRareSuccesses) {
   serve("allowPrivateAddresses: true, retrySchedule: '5s,3m,10m,1h'");

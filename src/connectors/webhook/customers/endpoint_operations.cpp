@@ -105,12 +105,27 @@ Result<Value> stored_types(const Loaded& call) {
   return Value(text.starts_with('{') || text.starts_with('(') ? text + "," : text);
 }
 
+// Otherwise whoever has a link could send a login that the page hides to a server of their own.
+bool takes_login_elsewhere(const Loaded& call) {
+  const Result<http::Url> url = http::parse_url(call.argument("url").to_text());
+  if (!call.by_customer || !call.row || call.row->login.empty() || !url) return false;
+  const http::Target& known = call.row->target.target;
+  if (url->target.authority() == known.authority() && url->target.tls == known.tls) return false;
+  const Value login = call.argument("login");
+  return !call.arguments.find("login") ||
+         (login.is_object() && std::ranges::any_of(*login.as_object(), [](const auto& field) {
+            return field.second.raw() == kHidden;
+          }));
+}
+
 // The columns that the arguments set.
 async<Result<Object>> given_columns(Loaded& call) {
   Object out;
   if (call.arguments.find("url")) {
     const Result<void> fit = co_await call.service.check_url(call.argument("url").to_text());
     if (!fit) co_return refusal(400, fit.error().what);
+    if (takes_login_elsewhere(call))
+      co_return refusal(400, "a URL on another server needs the secret of the login again");
     out.set("url", call.argument("url"));
   }
   if (call.argument("rateLimit").to_int() > kRateMax)

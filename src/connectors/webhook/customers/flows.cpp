@@ -195,9 +195,11 @@ Health::Verdict Flows::failed(const EndpointRow& endpoint, const durable::Delive
     return {};
   }
   const SteadyTime now = clock_.steady();
-  const Health::Verdict verdict = flow.health.failed(
-      error, {delivery.seq, delivery.takes, delivery.failures, age, service_.shard().rng.next()},
-      schedule, now);
+  const Health::Verdict verdict =
+      flow.health.failed(error,
+                         {delivery.seq, delivery.takes, delivery.failures, age,
+                          service_.shard().rng.next(), delivery.key},
+                         schedule, now);
   if (verdict.failing && !std::exchange(flow.failing, true)) {
     const auto failing =
         std::chrono::floor<milliseconds>(now - flow.health.failing_since().value_or(now));

@@ -10,6 +10,7 @@ namespace {
 
 constexpr size_t kWindowMax = 64;
 constexpr size_t kUnexplainedMax = 1024;
+constexpr size_t kRefusedKeysMin = 3;
 constexpr milliseconds kRetryAfterMax = std::chrono::hours(1);
 constexpr int kProbePauseMax = 12;  // times the first wait of the schedule
 constexpr milliseconds kThrottleMin{250};
@@ -53,6 +54,7 @@ void Health::succeeded(SteadyTime began) {
   window_ = std::min(window_ + 1, kWindowMax);
   failing_since_.reset();
   failed_events_ = 0;
+  refused_keys_.clear();
   retry_slot_ = SteadyTime::min();
   unreachable_ = false;
 }
@@ -72,11 +74,19 @@ bool Health::was_passed(const Error& error, const Try& attempt, SteadyTime now) 
   return passed;
 }
 
+// Receivers also answer 400 to a wrong signature, so the refusal of several keys in a row counts.
+bool Health::speaks_against_it(int status, const std::string& key) {
+  if (!is_refusal(status) || failing_since_) return true;
+  refused_keys_.insert(key);
+  return refused_keys_.size() >= kRefusedKeysMin;
+}
+
 // For a 429. An event that gets it again waits longer than the endpoint, so that others go first.
+// Once they have, the limit can be that of its key, and holds up no others.
 milliseconds Health::slow_down(const Error& error, const Try& attempt, milliseconds pause,
                                bool passed, SteadyTime now) {
   pause = asked_by(error).count() > 0 ? asked_by(error) : std::max(pause, kThrottleMin);
-  paused_until_ = std::max(paused_until_, now + pause);
+  if (!passed) paused_until_ = std::max(paused_until_, now + pause);
   const int64_t repeats = std::min(attempt.takes - attempt.failures - 1, kThrottlesMax);
   if (repeats <= 0) return pause;
   const milliseconds own = passed ? kThrottleMin * (int64_t{1} << repeats) : milliseconds(0);
@@ -93,7 +103,8 @@ Health::Verdict Health::failed(const Error& error, const Try& attempt,
       (status == 0 && !broken) || throttled || (is_gateway_failure(status) && !fails_by_gateway_);
   window_ = away || broken ? std::max<size_t>(window_ / 2, 1) : std::min(window_ + 1, kWindowMax);
   if (!passed || !away) unreachable_ = away;
-  if (!passed && !failing_since_) failing_since_ = now;
+  const bool against = !passed && speaks_against_it(status, attempt.key);
+  if (against && !failing_since_) failing_since_ = now;
   if (attempt.takes <= 1) ++failed_events_;
 
   const std::vector<milliseconds>& waits = schedule.waits;
@@ -101,10 +112,10 @@ Health::Verdict Health::failed(const Error& error, const Try& attempt,
   const auto failing = std::chrono::floor<milliseconds>(now - failing_since_.value_or(now));
   const milliseconds pause_max = kProbePauseMax * waits.front();
   Verdict out{.wait = {}, .refused = !throttled && (passed || is_refusal(status))};
-  out.failing = !passed && failing >= (throttled ? kThrottledIsFailing : shortest(waits.front()));
+  out.failing = against && failing >= (throttled ? kThrottledIsFailing : shortest(waits.front()));
   // After a quiet week, one failure must not disable it.
   out.disables =
-      !passed && limit.count() > 0 && failing >= limit && attempt.age >= std::min(limit, whole);
+      against && limit.count() > 0 && failing >= limit && attempt.age >= std::min(limit, whole);
 
   milliseconds wait = asked_by(error);
   const milliseconds probe = jittered(std::min(2 * failing, pause_max), attempt.dice);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <unordered_map>
 #include <vector>
 
@@ -30,6 +31,7 @@ class Health {
     int64_t takes = 1, failures = 0;  // with this attempt, and before it
     milliseconds age{0};
     uint64_t dice = 0;
+    std::string key = {};
   };
   struct Verdict {
     std::optional<milliseconds> wait;  // nullopt: the delivery is given up
@@ -58,6 +60,7 @@ class Health {
 
  private:
   bool was_passed(const Error& error, const Try& attempt, SteadyTime now);
+  bool speaks_against_it(int status, const std::string& key);
   milliseconds slow_down(const Error& error, const Try& attempt, milliseconds pause, bool passed,
                          SteadyTime now);
 
@@ -67,6 +70,7 @@ class Health {
   std::optional<SteadyTime> failing_since_;
   int64_t failed_events_ = 0;                            // first attempts since the last success
   std::unordered_map<int64_t, SteadyTime> unexplained_;  // failures that no success has followed
+  std::set<std::string> refused_keys_;                   // since the last success
   SteadyTime retry_slot_ = SteadyTime::min();            // of the latest retry that was spread out
   bool unreachable_ = false, probes_newest_ = false;
   bool fails_by_gateway_ = false;  // it answers 408, 503 or 504 for single events

@@ -16,8 +16,9 @@ class EndpointHealth : public ::testing::Test {
     if (retry_after > 0ms) error.retry_after = retry_after;
     Sent& sent = events.try_emplace(event, Sent{now}).first->second;
     const auto age = std::chrono::floor<milliseconds>(now - sent.queued);
-    const Health::Verdict verdict =
-        health.failed(error, {event, ++sent.takes, sent.failures, age, 0}, schedule, now);
+    const Health::Verdict verdict = health.failed(
+        error, {event, ++sent.takes, sent.failures, age, 0, std::to_string(event % keys)}, schedule,
+        now);
     sent.failures += verdict.counts ? 1 : 0;
     return verdict;
   }
@@ -33,6 +34,7 @@ class EndpointHealth : public ::testing::Test {
   std::unordered_map<int64_t, Sent> events;
   RetrySchedule schedule{{5s, 5min, 2h}, 24h};
   SteadyTime now = SteadyTime() + 100h;
+  int64_t keys = 1000;
   Health health;
 };
 
@@ -87,6 +89,20 @@ TEST_F(EndpointHealth, AnEventThatOthersHavePassedIsRefusedAndDisablesNothing) {
     EXPECT_FALSE(verdict.failing || verdict.disables);
     EXPECT_EQ(verdict.wait.has_value(), step != schedule.waits.back());
   }
+}
+
+TEST_F(EndpointHealth, RefusalsCountAgainstItFromTheThirdKeyOn) {
+  keys = 2;
+  for (int64_t event = 0; event < 20; ++event) {
+    fail(event, 422);
+    now += 12h;
+    const Health::Verdict verdict = fail(event, 422);
+    ASSERT_FALSE(verdict.failing || verdict.disables);
+  }
+  keys = 1000;
+  fail(100, 400);
+  now += 25h;
+  EXPECT_TRUE(fail(100, 400).disables);
 }
 
 TEST_F(EndpointHealth, ARequestFromBeforeAnOutageMakesNoEventRefused) {

@@ -159,7 +159,8 @@ std::vector<Operation> all_operations() {
        "Secret",
        rotate_secret,
        {secret,
-        {"keepOld", Type::duration, "For how long the old secret signs too; by default 24h."}}},
+        {"keepOld", Type::duration,
+         "For how long the old secret signs too; by default 24h. 0s also ends all earlier ones."}}},
       {"test",
        "POST",
        "/endpoints/{endpoint}/test",
@@ -264,20 +265,19 @@ async<Result<Value>> perform(const Operation& operation, Call call) {
   if (!ready) co_return ready.error();
   const Result<std::shared_ptr<const Keyring>> keyring = co_await call.service.keyring();
   if (!keyring) co_return keyring.error();
-  UnitOfWork unit;
-  Loaded loaded{std::move(call), **keyring, {}, &unit};
-  const auto leave = [&unit](Exchange* caller) {
-    if (caller->unit == &unit) caller->unit = nullptr;
+  Loaded loaded{std::move(call), **keyring};
+  const auto leave = [](Loaded* ended) {
+    if (ended->own_unit) ended->caller.unit = nullptr;
   };
-  const std::unique_ptr<Exchange, decltype(leave)> joined(&loaded.caller, leave);
+  const std::unique_ptr<Loaded, decltype(leave)> joined(&loaded, leave);
   if (operation.path.find("{endpoint}") != kNone) {
     const Result<void> found = co_await load_endpoint(loaded);
     if (!found) co_return found.error();
   }
   Result<Value> out = co_await operation.run(loaded);
   // A refusal has changed nothing. On MySQL a rollback could deadlock those who wait for the turn.
-  if (loaded.caller.unit != &unit || (!out && out.error().status == 0)) co_return out;
-  const Result<void> committed = co_await unit.commit();
+  if (!out && out.error().status == 0) co_return out;
+  const Result<void> committed = co_await end_turn(loaded);
   if (!committed) co_return committed.error();
   co_return out;
 }
@@ -294,8 +294,9 @@ async<Result<void>> load_endpoint(Loaded& call) {
 async<Result<void>> take_turn(Loaded& call) {
   sql::Database& database = call.tables().database();
   if (!call.caller.unit) {
-    durable::use_read_committed(*call.spare_unit, database);
-    call.caller.unit = call.spare_unit;
+    call.own_unit = std::make_unique<UnitOfWork>();
+    durable::use_read_committed(*call.own_unit, database);
+    call.caller.unit = call.own_unit.get();
   }
   durable::Trip trip = call.tables().trip(call.caller);
   trip.take_turn(call.tables().queue());
@@ -307,6 +308,13 @@ async<Result<void>> take_turn(Loaded& call) {
   }
   if (call.row) co_return co_await load_endpoint(call);
   co_return Result<void>();
+}
+
+async<Result<void>> end_turn(Loaded& call) {
+  const std::unique_ptr<UnitOfWork> unit = std::move(call.own_unit);
+  if (!unit) co_return Result<void>();
+  call.caller.unit = nullptr;
+  co_return co_await unit->commit();
 }
 
 async<Result<void>> require_extension(Loaded& call) {

@@ -36,8 +36,8 @@ struct Call {
 // An operation only gets rows of the customer.
 struct Loaded : Call {
   const Keyring& keyring;
-  std::optional<EndpointRow> row = {};  // that of `endpoint`
-  UnitOfWork* spare_unit = nullptr;     // for take_turn()
+  std::optional<EndpointRow> row = {};        // that of `endpoint`
+  std::unique_ptr<UnitOfWork> own_unit = {};  // for take_turn()
 
   const Tables& tables() const { return service.tables(); }
   const EndpointRow& named() const { return row.value(); }  // NOLINT(*-optional-access)
@@ -71,6 +71,8 @@ async<Result<void>> load_endpoint(Loaded& call);
 // Waits for the other operations that have called it, until their transactions end. What was read
 // before can be outdated, so it loads the endpoint again.
 async<Result<void>> take_turn(Loaded& call);
+// Commits, unless the transaction is the caller's. perform() calls it at the end.
+async<Result<void>> end_turn(Loaded& call);
 // For what the tables of release 0.3.0 cannot store.
 async<Result<void>> require_extension(Loaded& call);
 // The refusal of a customer who wants to do this with an endpoint that the operator has locked.

@@ -53,8 +53,8 @@ async<Result<Value>> rotate_secret(Loaded& call) {
   if (!secret) co_return secret.error();
   Result<void> done = co_await take_turn(call);
   if (!done) co_return done.error();
-  const int64_t until =
-      stored_time(call.now()) + call.argument("keepOld").to_int().value_or(kOldSecretMs);
+  const int64_t keep = call.argument("keepOld").to_int().value_or(kOldSecretMs);
+  const int64_t until = stored_time(call.now()) + keep;
   List params{call.keyring.seal(*secret), until};
   // An old secret that no key opens would keep the endpoint locked.
   std::string assignments = std::string("old_secret = ") +
@@ -64,7 +64,7 @@ async<Result<Value>> rotate_secret(Loaded& call) {
     // A receiver that has missed so many changes most likely has one of the first.
     Object older;
     for (const auto& [text, end] : still_signing(call, call.named()))
-      if (older.size() + 1 < kOldSecretsMax) older.set(text, end);
+      if (keep > 0 && older.size() + 1 < kOldSecretsMax) older.set(text, end);
     params.push_back(older.empty() ? Value() : Value(call.keyring.seal(to_json(older))));
     assignments += ", older_secrets = $4";
   }

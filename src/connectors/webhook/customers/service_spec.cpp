@@ -228,7 +228,7 @@ Result<void> make_service(const std::string& name, const Config& config, BuildCo
   settings.encryption_key = std::move(*key);
   add_checks(tables, settings, config.where(), context);
   durable::add_store(context, **database, tables.queue());
-  add_stores(context, tables);
+  add_stores(context, tables, settings.environment, context.clock());
   context.registry().bind(
       name, std::make_shared<Service>(std::move(tables), std::move(settings), context));
   return {};

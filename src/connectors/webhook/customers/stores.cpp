@@ -202,7 +202,22 @@ async<Result<Stores>> stores_in(Tables tables) {
                    std::make_shared<EndedDeliveries>(tables)};
 }
 
-async<Result<Stores>> stores_of_all(sql::Database& database) {
+// A finder without stores, whose error says that nothing is sent.
+async<Result<Stores>> report_copy(Tables tables, std::optional<std::string> environment,
+                                  Clock& clock) {
+  const Result<bool> exists = co_await sql::table_exists(tables.database(), tables.table("home"));
+  if (!exists) co_return exists.error();
+  CopyGuard guard(tables, std::move(environment), clock);
+  Exchange nobody;
+  Result<void> read;
+  if (*exists) read = co_await guard.read(nobody);
+  if (!read) co_return read.error();
+  if (guard.objection().empty()) co_return Stores();
+  co_return Error(ErrorKind::config, guard.objection());
+}
+
+// With `clock` it calls report_copy() for each bean, and else stores_in().
+async<Result<Stores>> stores_of_all(sql::Database& database, Clock* clock) {
   const Result<bool> exists = co_await sql::table_exists(database, "drom_timer");
   if (!exists) co_return exists.error();
   Result<std::set<std::string>> names = std::set<std::string>();
@@ -213,7 +228,9 @@ async<Result<Stores>> stores_of_all(sql::Database& database) {
   Stores out;
   for (const std::string& name : *names) {
     if (!Tables::check_name(name)) continue;
-    const Result<Stores> found = co_await stores_in(Tables(database, name));
+    const Tables tables(database, name);
+    auto finding = clock ? report_copy(tables, std::nullopt, *clock) : stores_in(tables);
+    const Result<Stores> found = co_await std::move(finding);
     if (!found) co_return found;
     out.insert(out.end(), found->begin(), found->end());
   }
@@ -222,14 +239,20 @@ async<Result<Stores>> stores_of_all(sql::Database& database) {
 
 }  // namespace
 
-void add_stores(Lifetime& engine, const Tables& tables) {
+void add_stores(Lifetime& engine, const Tables& tables, const std::string& environment,
+                Clock& clock) {
+  work::WorkBoard::of(engine).add("environment of " + tables.name(), [tables, environment, &clock] {
+    return report_copy(tables, environment, clock);
+  });
   work::WorkBoard::of(engine).add("webhooks " + tables.name(),
                                   [tables] { return stores_in(tables); });
 }
 
-void add_stores_of(Lifetime& engine, sql::Database& database, Clock&) {
+void add_stores_of(Lifetime& engine, sql::Database& database, Clock& clock) {
+  work::WorkBoard::of(engine).add("environment of webhooks in " + database.name(),
+                                  [&database, &clock] { return stores_of_all(database, &clock); });
   work::WorkBoard::of(engine).add("webhooks in " + database.name(),
-                                  [&database] { return stores_of_all(database); });
+                                  [&database] { return stores_of_all(database, nullptr); });
 }
 
 }  // namespace drom::webhooks

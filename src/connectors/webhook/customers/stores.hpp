@@ -7,7 +7,8 @@
 
 namespace drom::webhooks {
 
-void add_stores(Lifetime& engine, const Tables& tables);
+void add_stores(Lifetime& engine, const Tables& tables, const std::string& environment,
+                Clock& clock);
 // Those of each service that has run on this database.
 void add_stores_of(Lifetime& engine, sql::Database& database, Clock& clock);
 

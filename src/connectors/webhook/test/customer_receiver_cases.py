@@ -115,6 +115,15 @@ class Receivers:
             Webhook(secret).verify(request.body, dict(request.headers))
         self.assertEqual(len(self.api("GET", "/secret")["oldSecretsUntil"]), 6)
 
+    def test_recoveries_at_once_send_each_event_once(self):
+        self.bean = "telling"
+        self.add(state="disabled")
+        self.publish(*range(150))
+        self.until(lambda: len(self.outcomes()), 150)
+        self.api("POST", "/resume")
+        self.assertEqual(sum(answer["queued"] for _, answer in self.at_once("/one/recover", [{"since": "2020-01-01"}] * 4)), 150)
+        self.until(self.taken, [*range(150)])
+
     def test_nothing_is_left_of_a_deleted_customer(self):
         self.bean, other = "patient", self.customer + " "
         self.add(lambda _, body: 422 if body == b"0" else 200)

@@ -3,6 +3,7 @@ import base64
 import json
 import os
 import shutil
+import subprocess
 import urllib.parse
 
 from standardwebhooks import Webhook, WebhookVerificationError
@@ -60,6 +61,8 @@ class Settings(customer_api_cases.Case):
         basic = {"type": "basic", "username": "jörg", "password": "pass:word1"}
         added = self.api("POST", "/endpoints", {"url": endpoints.url + "/acme/one", "id": "one", "login": basic}, 201)
         self.api("PATCH", "/endpoints/one", {"login": added["login"]})
+        for login in ({}, {"login": added["login"]}):
+            self.page("PATCH", "/endpoints/one", {"url": endpoints.url.replace("127.0.0.1", "localhost")} | login, 400)
         self.deliver(1)
         self.assertEqual(self.last().headers["Authorization"], "Basic " + base64.b64encode("jörg:pass:word1".encode()).decode())
 
@@ -99,7 +102,7 @@ class Settings(customer_api_cases.Case):
     def test_own_names_and_each_old_secret_until_its_time(self):
         self.rig_with("idHeader: Shop-Id, timestampHeader: Shop-Time, signatureHeader: Shop-Signature, typeHeader: Shop-Event, userAgent: Shop/1")
         self.rig.insert_endpoint("acme", "one")
-        secrets = [self.api("POST", "/endpoints/one/secret", {"keepOld": keep})["secret"] for keep in ("1h", "0s", "2h")]
+        secrets = [self.api("POST", "/endpoints/one/secret", {"keepOld": keep})["secret"] for keep in ("1h", "1ms", "2h")]
         self.deliver(1)
         headers = self.last().headers
         self.assertEqual((headers["Shop-Event"], headers["User-Agent"], headers["webhook-id"], headers["eventType"]), ("t", "Shop/1", None, None))
@@ -110,7 +113,7 @@ class Settings(customer_api_cases.Case):
         self.assertIn("sender's own", self.api("PATCH", "/endpoints/one", {"headers": {"shop-id": "x"}}, 400)["error"]["message"])
         for _ in range(12):
             ends = self.api("POST", "/endpoints/one/secret")["oldSecretsUntil"]
-        self.assertEqual(len(ends), 10)
+        self.assertEqual((len(ends), self.api("POST", "/endpoints/one/secret", {"keepOld": "0s"})["oldSecretsUntil"]), (10, []))
 
     def test_a_customer_cannot_undo_what_the_operator_has_locked(self):
         self.rig_with()
@@ -144,6 +147,11 @@ class Settings(customer_api_cases.Case):
             stalls.Status(node).await_named("deliveries-hooks", error="drom webhooks claim")
             node.stop()
         self.assertEqual(self.rig.endpoints.taken("/acme/one"), [1])
+        self.assertEqual(["this can be a copy" in rig.drom("status").stdout for rig in (copy, self.rig)], [True, False])
+        for environment, code in (("staging", True), ("production", False)):
+            status = subprocess.run([PROGRAM, "status", "--routes", self.rig.folder / "routes.yaml", f"-Denvironment={environment}"],
+                                    capture_output=True, text=True, check=False)
+            self.assertEqual("this can be a copy" in status.stdout, code, status)
         self.rig.start(environment="production")
         self.rig.until(lambda: self.rig.endpoints.taken("/acme/one") == [1, 3, 4], "the original sends")
 
