@@ -28,6 +28,7 @@ class Settings(customer_api_cases.Case):
 
     def test_the_catalogue_is_offered_and_checked(self):
         self.rig = self.enterContext(Rig(PROGRAM, "sqlite", hooks="eventTypes: types.json"))
+        self.rig.drom("webhooks", "init", "--name", "hooks", "--apply")
         file = self.rig.folder / "types.json"
         for text, cause in {"[]": "no object of event types", '{"a b": {}}': "without *, commas", "{": "types.json: ",
                             '{"a": {"examples": 1}}': "not this 'examples'"}.items():
