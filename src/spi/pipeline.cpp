@@ -16,6 +16,7 @@
 #include "spi/attachments/late_send.hpp"
 #include "spi/attachments/postponed.hpp"
 #include "spi/attachments/recall.hpp"
+#include "spi/key_order.hpp"
 #include "spi/trace/probe.hpp"
 
 namespace drom {
@@ -340,12 +341,18 @@ bool start_plain_steps(std::span<Step> steps, size_t& at, Batch& batch, Scope& s
   return true;
 }
 
+[[gnu::noinline]] void hold_back_behind_failures(Batch& batch) {
+  FailedKeys keys;
+  for (Exchange& exchange : batch) keys.admits(exchange);
+}
+
 // Asio throws when a cancelled coroutine awaits another one.
 async<> cancellation_point() { co_return; }
 
 // Runs each step over the running exchanges, then lets the error policy decide about each that
 // failed there. One coroutine runs all steps, so a plain step needs no frame.
-async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overlaps = false) {
+async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overlaps = false,
+                  bool keyed = false) {
   if (is_bridged_error(batch) && scope.errors && !steps.empty()) {
     batch[0].error->where = scope.route;
     co_await scope.errors->handle(batch[0], nullptr, steps.front(), scope);
@@ -358,6 +365,7 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overla
     waited = !steps[at].plain;
     if (has_streams(batch) && !steps[at].takes_streams() && any_running(batch))
       co_await read_in_for(steps[at], batch, scope);
+    if (keyed && !steps[at].plain && !all_running(batch)) hold_back_behind_failures(batch);
     if (!any_running(batch)) co_return;
     const asio::cancellation_state state = co_await asio::this_coro::cancellation_state;
     if (state.cancelled() != asio::cancellation_type::none) co_await cancellation_point();
@@ -393,6 +401,10 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overla
 }  // namespace
 
 async<> Pipeline::run(Batch& batch, Scope& scope) { return run_steps(steps_, batch, scope); }
+
+async<> run_in_key_order(Pipeline& pipeline, Batch& batch, Scope& scope) {
+  return run_steps(pipeline.steps(), batch, scope, false, true);
+}
 
 async<> Pipeline::run_to_send(Batch& batch, Batch& before, Scope& scope) {
   DROM_ASSERT(pipelines());

@@ -7,8 +7,11 @@
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/prepare.hpp"
+#include "spi/key_order.hpp"
 #include "spi/load/call_sites.hpp"
 #include "spi/step_ids.hpp"
+#include "spi/trace_context.hpp"
+#include "sql/dialect/catalog.hpp"
 #include "sql/last_statement.hpp"
 
 namespace drom::outbox {
@@ -32,15 +35,21 @@ std::string insert_statement(sql::Dialect dialect, const OutboxOptions& options)
 
 // A UUID that is the same when an outbox event comes again; null for other messages. All that the
 // row says counts, because tenants and tables with a counter use an event id twice.
-Value repeatable_id(const Exchange& exchange, const Scope& scope, const Value& key,
-                    const Value& type, const Value& body) {
+Value repeatable_id(const Exchange& exchange, const Scope& scope, const HeaderFilter& stored,
+                    const Value& key, const Value& type, const Value& body) {
   const Headers& headers = exchange.message.headers;
   std::string facts = headers.find("outbox.eventId") ? step_id(exchange, scope) : "";
   if (facts.empty()) return {};
   if (exchange.from_route) facts += *exchange.from_route;
-  for (const Value* const part :
-       {headers.find("outbox.tenant"), headers.find("outbox.createdAt"), &key, &type})
+  // The copies of an event with a UUID have other times.
+  constexpr size_t kUuidBytes = 36;
+  const bool unique = headers.text("outbox.eventId").size() == kUuidBytes;
+  for (const Value* const part : {headers.find("outbox.tenant"),
+                                  unique ? nullptr : headers.find("outbox.createdAt"), &key, &type})
     facts += '\n' + (part ? part->to_text() : "");
+  for (const auto& [name, value] : headers)
+    if (stored.passes(name) && !iequals(name, kTraceparent) && !iequals(name, kTracestate))
+      facts += '\n' + name + ':' + value.to_text();
   std::string id = call_digest(facts, body.raw());
   id[12] = '4';
   id[16] = '8';
@@ -67,6 +76,7 @@ class OutboxProducer final : public Producer {
     if (prepared && options_.mode != Mode::claim)
       prepared = co_await prepare_log_tables(database_, options_.table, options_.create_table);
     if (prepared && options_.tableless) prepared = co_await prepare_slot();
+    if (prepared) prepared = co_await read_id_index();
     prepared_ = prepared.ok();
     co_return prepared;
   }
@@ -92,6 +102,17 @@ class OutboxProducer final : public Producer {
   }
 
  private:
+  // Under a unique index, an event that comes again would fail for ever.
+  async<Result<void>> read_id_index() {
+    const Result<std::vector<sql::CatalogIndex>> indexes =
+        co_await sql::read_indexes(database_, options_.table);
+    if (!indexes && indexes.error().retryable()) co_return indexes.error();
+    repeats_ids_ = indexes && std::ranges::none_of(*indexes, [](const sql::CatalogIndex& one) {
+                     return one.unique_column && iequals(one.first_column, "event_id");
+                   });
+    co_return Result<void>();
+  }
+
   // Events written before the slot exists are never streamed.
   async<Result<void>> prepare_slot() {
     std::string& slot = options_.cdc.slot;
@@ -109,10 +130,12 @@ class OutboxProducer final : public Producer {
   async<> insert(Batch& batch, size_t first, size_t end, Scope& scope) {
     std::vector<sql::Command> commands;
     std::vector<Exchange*> members;
+    FailedKeys unwritten, refused;
     for (size_t i = first; i < end; ++i) {
+      if (!unwritten.admits(batch[i])) continue;
       Result<sql::Command> command = row(batch[i], scope);
       if (!command) {
-        batch[i].fail(std::move(command.error()));
+        unwritten.fail(batch[i], std::move(command.error()));
         continue;
       }
       commands.push_back(std::move(*command));
@@ -137,12 +160,13 @@ class OutboxProducer final : public Producer {
     }
     // Insert the rows singly, so that a bad row fails alone.
     for (size_t i = 0; i < members.size(); ++i) {
+      if (!refused.admits(*members[i])) continue;
       std::vector<sql::Command> one;
       one.push_back(std::move(again[i]));
       Result<std::vector<sql::Rows>> single =
           co_await sql::execute_all(*members[i], database_, std::move(one));
       if (!single) {
-        members[i]->fail(std::move(single.error()));
+        refused.fail(*members[i], std::move(single.error()));
         continue;
       }
       announce(*members[i]);
@@ -187,9 +211,9 @@ class OutboxProducer final : public Producer {
     Result<Value> live = wait_ms("timeToLive", time_to_live, clock_.wall(), eval);
     if (!live) return std::move(live.error());
     StoredBody body = store_body(exchange.message.body);
-    if (!options_.event_id)
-      event_id =
-          repeatable_id(exchange, scope, key, type, body.text.is_null() ? body.bytes : body.text);
+    if (!options_.event_id && repeats_ids_)
+      event_id = repeatable_id(exchange, scope, filter_, key, type,
+                               body.text.is_null() ? body.bytes : body.text);
     Value headers =
         store_headers(exchange.message.headers, filter_, body.json, exchange.caught.get());
     sql::Command out;
@@ -213,6 +237,7 @@ class OutboxProducer final : public Producer {
   OutboxOptions options_;
   HeaderFilter filter_;
   std::string channel_;
+  bool repeats_ids_ = false;
   std::string insert_;  // once open
   bool prepared_ = false;
 };

@@ -19,6 +19,7 @@
 #include "rt/route_units.hpp"
 #include "spi/attachments/held_permits.hpp"
 #include "spi/attachments/recall.hpp"
+#include "spi/key_order.hpp"
 #include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/places.hpp"
@@ -149,7 +150,7 @@ class Transacted final : public AsyncProcessor {
     for (Exchange& exchange : batch) {
       const std::string order = exchange.ordered_by();
       if (!order.empty() && undone.contains(order)) {
-        exchange.fail(Error(ErrorKind::cancelled, "an earlier message of the same key failed"));
+        exchange.fail(behind_failure());
         continue;
       }
       co_await run_alone(exchange, scope);

@@ -28,9 +28,21 @@ bool mentions_name(std::string_view text, std::string_view word) {
   return false;
 }
 
+// A field of the body with this name can be anything.
+bool reads_header(std::string_view written, const std::string& name) {
+  const std::string text = ascii_lower(written);
+  if (text == name || text == "outbox." + name) return true;
+  for (const char* const start :
+       {"header.", "headers.", "header[", "headers[", "header('", "header(\"", "outbox."})
+    for (const char* const end : {"}", "]", "'", "\"", " ", ")"})
+      if ((text + " ").find(start + name + end) != kNone) return true;
+  return false;
+}
+
 // An event id is a UUID, unless the application writes another.
 bool is_unique(std::string_view key) {
-  return std::ranges::any_of(std::array{"eventId", "CamelDeliveryId", "SagaKey"},
+  return reads_header(key, "eventid") ||
+         std::ranges::any_of(std::array{"exchangeId", "CamelDeliveryId", "SagaKey"},
                              [key](const char* id) { return mentions_name(key, id); });
 }
 
@@ -75,6 +87,14 @@ class TenantKeys {
     return out;
   }
 
+  bool uses(const RouteGraph::Route& route, const std::set<std::string>& data_sources) const {
+    return std::ranges::any_of(
+        graph_.calls().subspan(route.calls.begin, route.calls.end - route.calls.begin),
+        [&](const RouteGraph::Call& call) {
+          return call.producer && data_sources.contains(call.producer->data_source());
+        });
+  }
+
   void check(const RouteSpec& route, const char* cure) const {
     for (const StepSpec* const node : nodes_of_route(route)) {
       const StepTraits traits = traits_of(*node, registry_);
@@ -96,7 +116,7 @@ class TenantKeys {
  private:
   bool names_tenant(std::string_view written) const {
     const std::string text = ascii_lower(written);
-    return text.find("tenant") != kNone || std::ranges::any_of(derived_, [&](const auto& name) {
+    return reads_header(text, "tenant") || std::ranges::any_of(derived_, [&](const auto& name) {
              return mentions_name(text, name);
            });
   }
@@ -144,6 +164,17 @@ void check_tenant_keys(const ContextSpec& spec, std::span<const BuiltRoute> rout
           next->is_inline || (next->component && next->component->in_process != InProcess::no);
       open.emplace_back(next->id, inside || next->id == id ? tenant : Tenant::lost);
     }
+  }
+  const std::set<std::string>& with_schemas = TenantSources::of(context).data_sources;
+  for (const auto& [id, route] : specs) {
+    if (seen.contains({id, Tenant::attached})) continue;
+    for (const RouteGraph::Route* const next : keys.next_routes(id, *route))
+      if (seen.contains({next->id, Tenant::attached}) && keys.uses(*next, with_schemas) &&
+          !TenantSources::of(context).routes.contains(next->id))
+        out.warning(code_of(Guess::mixed_tenants), route->where,
+                    "its messages have no tenant, but go on to the route '" + next->id +
+                        "' of tenants, whose statements then run in the schema of the data source",
+                    "write the event into the tenant's outbox, or give it a route of its own");
   }
 }
 

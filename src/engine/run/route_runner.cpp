@@ -10,6 +10,7 @@
 #include "spi/attachments/late_send.hpp"
 #include "spi/call_id.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/key_order.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/unreadable.hpp"
 
@@ -124,7 +125,7 @@ async<> RouteRunner::run_batch(Batch& batch) {
   for (Exchange& exchange : batch)
     if (exchange.failed() && policy_ && attached<Unreadable>(exchange))
       co_await handle_unreadable(*policy_, exchange, inner);
-  co_await pipeline_->run(batch, inner);
+  co_await run_in_key_order(*pipeline_, batch, inner);
   if (!completions_.empty()) co_await leave(batch, inner);
   co_await Completions::run(batch);
   spans.end();

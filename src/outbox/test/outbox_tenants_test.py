@@ -326,6 +326,41 @@ class Schemas(InSchemas, unittest.TestCase):
         self.cluster.sql("INSERT INTO outbox_own (type, payload) VALUES ('first', '1')")
         until(lambda: self.cluster.sql("SELECT type, status FROM outbox_own ORDER BY id") == [["first", "sent"], ["", "sent"]], "one new event")
 
+    def test_an_event_that_fails_is_not_overtaken_in_a_batch(self):
+        """The first event of each key fails: in an earlier step, in an option of the send, or at the target."""
+        targets = {"outbox:to": "outbox_to", "seda:to?durable=true&delay=1h": "drom_timer WHERE name LIKE '%to'"}
+        routes = "".join(f"""
+- from:
+    uri: outbox:from{n}?failurePolicy=park&maximumAttempts=1&maxPollDelay=50
+    steps:
+      - validate: {{ simple: "${{body}} != '1'" }}
+      - to: {{ uri: "{target.partition("?")[0]}", parameters: {{ {"durable: true, " * n}delay: "${{header.wait}}" }} }}""" for n, target in enumerate(targets))
+        self.start((self.cluster.folder / "routes.yaml").read_text() + routes)
+        until(lambda: self.cluster.count("pg_tables WHERE tablename IN ('outbox_from0', 'outbox_from1', 'outbox_to')") == 3, "the tables")
+        self.cluster.sql("ALTER TABLE outbox_to ADD CHECK (payload <> '3')")
+        for n, rows in enumerate(targets.values()):
+            self.cluster.sql(f"""INSERT INTO outbox_from{n} (key, payload, headers)
+                SELECT k, CASE WHEN i = 1 THEN k ELSE 9 END, json_build_object('wait', CASE WHEN i = 1 AND k = 2 THEN 'never' ELSE '1h' END)
+                FROM generate_series(1, 3) AS i, generate_series(1, 4) AS k ORDER BY i, k""")
+            until(lambda n=n: self.cluster.sql(f"SELECT count(*) FROM outbox_from{n} WHERE status <> 'due'") == [[("6", "8")[n]]], "the outcomes")
+            self.assertEqual(self.cluster.count(rows), (3, 6)[n])
+
+    def test_ids_of_sent_on_events_differ_by_header_and_yield_to_a_unique_index(self):
+        routes = (self.cluster.folder / "routes.yaml").read_text() + """
+- from: { uri: "outbox:first?maxPollDelay=50", steps: [to: "outbox:second", to: "outbox:single"] }
+- from: { uri: "outbox:second?maxPollDelay=50", steps: [to: "outbox:third"] }"""
+        relay = self.start(routes)
+        until(lambda: self.cluster.count("pg_tables WHERE tablename LIKE 'outbox%'") == 4, "the tables")
+        self.cluster.sql("CREATE UNIQUE INDEX ON outbox_single (event_id)")
+        self.assertEqual(relay.stop(), 0)
+        self.start(routes)
+        self.cluster.sql("INSERT INTO outbox_first (payload) VALUES ('1')")
+        for count, change in enumerate(("", "", """, headers = '{"to": "bob"}'"""), 1):
+            until(lambda change=change, count=count: count == 1 or self.cluster.sql(
+                f"UPDATE outbox_first SET status = 'due'{change} WHERE status = 'sent' RETURNING id"), "the replay")
+            until(lambda count=count: self.cluster.count("outbox_third") == self.cluster.count("outbox_single") == count, "the copies")
+        self.assertEqual(self.cluster.sql("SELECT count(DISTINCT event_id) FROM outbox_third"), [["2"]])
+
     def test_statements_get_the_types_of_each_tenant_and_fail_without_its_schema(self):
         self.add("a", "b")
         self.cluster.sql("CREATE TABLE moods (mood text)")
@@ -347,6 +382,20 @@ class Schemas(InSchemas, unittest.TestCase):
         until(lambda: self.sql("b", "SELECT count(*) FROM moods") == ["6"], "the timers")
         self.assertEqual(self.cluster.count("moods"), 0)
 
+    def test_statements_fail_in_a_schema_that_is_forbidden(self):
+        self.add("a")
+        role = self.prefix + "relay"
+        self.cluster.sql(f"CREATE TABLE moods (mood text); CREATE ROLE {role} LOGIN; GRANT ALL ON SCHEMA public, {self.place('a')} TO {role}; "
+                         f"GRANT ALL ON ALL TABLES IN SCHEMA public, {self.place('a')} TO {role}")
+        self.addCleanup(self.cluster.sql, f"DROP OWNED BY {role}; DROP ROLE {role}")
+        relay = self.start((self.cluster.folder / "routes.yaml").read_text().replace("user=postgres", f"user={role}") + f"""
+- from: {{ uri: "outbox:x?tenants={self.prefix}*&tenantScope=all&maxPollDelay=50", steps: [to: "seda:q?durable=true&delay=1h"] }}
+- from: {{ uri: "seda:q?durable=true", steps: [to: "sql:INSERT INTO moods VALUES ('any')"] }}""")
+        self.send("a", "any")
+        self.cluster.sql(f"REVOKE USAGE ON SCHEMA {self.place('a')} FROM {role}; UPDATE drom_timer SET due_at = 0")
+        until(lambda: self.cluster.count("drom_timer WHERE last_error LIKE '%permission denied for schema%'") == 1, "the error")
+        self.assertEqual((self.cluster.count("moods"), relay.stop()), (0, 0))
+
     def warnings(self, source, steps, others=""):
         path = self.cluster.folder / "checked.yaml"
         path.write_text((self.cluster.folder / "routes.yaml").read_text() + f"""
@@ -367,15 +416,18 @@ class Schemas(InSchemas, unittest.TestCase):
       - aggregate: {{ correlationExpression: {{ header: id }}, aggregationStrategy: GroupedBody, completionTimeout: 1s, steps: [log: c] }}
 {others}""")
         ran = subprocess.run([sys.argv[1], "validate", path], capture_output=True, text=True)
-        return ran.returncode, sorted(re.findall(r"all tenants share this (\w+)", ran.stdout + ran.stderr))
+        return ran.returncode, sorted(re.findall(r"all tenants share this (\w+)", ran.stdout + ran.stderr) + re.findall(r"have (no tenant)", ran.stderr))
 
     def test_keys_that_tenants_share_are_reported(self):
         call, shared = 'toD: "direct:on-${header.eventType}"', ["correlation", "correlation", "correlationExpression", "key", "timerKey"]
         self.assertEqual(self.warnings("", call), (0, shared))
         self.assertEqual(self.warnings("&tenantScope=keys", call), (0, []))
         self.assertEqual(self.warnings("", 'setHeader: { name: id, simple: "${header.tenant}/${body}" }, ' + call), (0, []))
+        self.assertEqual(self.warnings("", 'setHeader: { name: id, simple: "tenant-${body[tenant_no]}" }, ' + call), (0, shared))
         self.assertEqual(self.warnings("", 'toD: "log:${header.tenant}"'), (0, []))
         self.assertEqual(self.warnings("&tenantScope=keys", 'to: "outbox:y"', '- from: { uri: "outbox:y", steps: [to: "direct:on-book"] }'), (0, shared))
+        for scope, found in ("keys", []), ("all", ["no tenant"]):
+            self.assertEqual(self.warnings(f"&tenantScope={scope}", call, '- from: { uri: "direct:web", steps: [to: "direct:on-book"] }'), (0, found))
         self.assertEqual(self.warnings("&tenantScope=all&tenantKind=database", call)[0], 78)
 
 

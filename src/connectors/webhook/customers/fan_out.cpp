@@ -3,6 +3,7 @@
 #include <set>
 
 #include "connectors/webhook/customers/delivery.hpp"
+#include "spi/key_order.hpp"
 
 namespace drom::webhooks {
 namespace {
@@ -25,14 +26,16 @@ class FanOut final : public Producer, public Receiver {
 
   async<> run(Batch& batch, Scope& scope) override {
     const Result<void> ready = co_await service_.prepare();
+    FailedKeys keys;
     // Neighbours in one unit of work, or in none, share the trips.
     for (size_t next = 0; next < batch.size();) {
       std::vector<Sent> part;
       for (const UnitOfWork* const unit = batch[next].unit;
            next < batch.size() && batch[next].unit == unit; ++next) {
+        if (!keys.admits(batch[next])) continue;
         Result<Sent> one = ready ? describe(batch[next], scope) : ready.error();
         if (one) part.push_back(std::move(*one));
-        if (!one) batch[next].fail(std::move(one.error()));
+        if (!one) keys.fail(batch[next], std::move(one.error()));
       }
       if (part.empty()) continue;
       const Result<void> stored = co_await store(part);
@@ -119,8 +122,10 @@ class FanOut final : public Producer, public Receiver {
     if (!doubt) co_return doubt.error();
     sort_in(late, by_customer);
     std::vector<durable::QueueWriter::Row> rows;
+    FailedKeys keys;
     for (const Sent& one : part) {
-      if (*doubt && !is_served(one.event, by_customer)) one.exchange->fail(**doubt);
+      if (!keys.admits(*one.exchange)) continue;
+      if (*doubt && !is_served(one.event, by_customer)) keys.fail(*one.exchange, **doubt);
       for (const auto& [number, row] : by_customer[one.event.customer]) {
         if (number < 1 || number > kLineMax)
           co_return Error(

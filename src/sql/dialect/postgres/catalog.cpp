@@ -97,10 +97,12 @@ constexpr CatalogSql kPostgresCatalog = {
         "has_table_privilege(c.oid, 'SELECT') AND (left(c.relname, 5) = 'drom_' OR EXISTS (SELECT 1 FROM "
         "pg_attribute WHERE attrelid = c.oid AND attname = 'payload_bytes'))",
     .own_name = "current_database()::text",
-    // The cast fails for a schema that is gone, which the search path would skip.
+    // The search path would skip a schema that is gone or forbidden. The cast fails for the first,
+    // and to_regclass() for the second.
     .enter_schema =
         "SELECT set_config('search_path', concat_ws(',', quote_ident($1::text)::regnamespace::text, "
-        "nullif(set_config('drom.search_path', current_setting('search_path'), true), '')), true)",
+        "nullif(set_config('drom.search_path', current_setting('search_path'), true), '')), true), "
+        "to_regclass(quote_ident($1::text) || '.drom') IS NULL",
     .leave_schema = "SELECT set_config('search_path', current_setting('drom.search_path'), true)",
     .explain = explain_verbose,
     .lacks_setting = "",
