@@ -271,7 +271,7 @@ class InSchemas(Scenarios):
         bean = (self.cluster.folder / "routes.yaml").read_text().replace("properties: {", "properties: {outbox: sends, ")
         routes = bean + SCOPED.replace("PREFIX", self.prefix)
         first = self.start(routes)
-        self.assertNotIn("E0823", first.log())
+        self.assertEqual(re.findall(r"E0823\] \S+ ([^,]*)", first.log()), ["its messages have no tenant"], "only of the shared outbox")
         for kind in "book", "remind", "stored":
             self.send("a", kind, "a")
             self.send("B-2", kind, "b")
