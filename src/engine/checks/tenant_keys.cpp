@@ -28,14 +28,12 @@ bool mentions_name(std::string_view text, std::string_view word) {
   return false;
 }
 
-// A field of the body with this name can be anything.
+// A text that only contains the name, such as body[tenant_no], can be anything.
 bool reads_header(std::string_view written, const std::string& name) {
-  const std::string text = ascii_lower(written);
-  if (text == name || text == "outbox." + name) return true;
-  for (const char* const start :
-       {"header.", "headers.", "header[", "headers[", "header('", "header(\"", "outbox."})
+  const std::string text = "." + ascii_lower(written) + " ";
+  for (const char* const start : {".", "header[", "headers[", "header('", "header(\""})
     for (const char* const end : {"}", "]", "'", "\"", " ", ")"})
-      if ((text + " ").find(start + name + end) != kNone) return true;
+      if (text.find(start + name + end) != kNone) return true;
   return false;
 }
 

@@ -41,7 +41,8 @@ constexpr const char* kAnswerSchemas = R"({
   "secret": {"type": "string"}, "oldSecretUntil": {"type": ["string", "null"], "format": "date-time"},
   "oldSecretsUntil": {"type": "array", "items": {"type": "string", "format": "date-time"}}}},
 "EventType": {"type": "object", "properties": {
-  "name": {"type": "string"}, "description": {"type": "string"}, "example": {}}},
+  "name": {"type": "string"}, "description": {"type": "string"},
+  "example": {"type": ["object", "array", "string", "number", "boolean", "null"]}}},
 "Queued": {"type": "object", "properties": {"queued": {"type": "integer"}}},
 "Link": {"type": "object", "properties": {
   "url": {"type": "string"}, "expiresAt": {"type": "string", "format": "date-time"}}},
