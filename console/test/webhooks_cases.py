@@ -109,7 +109,8 @@ class Webhooks(BrowserCase):
         self.rig.sql("UPDATE drom_hooks_endpoints SET state = 'paused', rate_limit = 5, locked = 1")
         expect(self.button("Resume")).to_be_disabled()
         self.look("portal-locked")
-        expect(self.page.get_by_role("link", name="Back to the application")).to_have_attribute("href", self.rig.endpoints.url + "/settings")
+        expect(self.page.get_by_role("link", name="Back to the application")).to_have_attribute("href",
+                                                                                                self.rig.endpoints.url + "/settings")
 
     def test_the_console_shows_failing_endpoints(self):
         self.rig.endpoints.answers["/acme/one"] = 503

@@ -252,7 +252,8 @@ class Scenarios:
 class InSchemas(Scenarios):
     def send(self, tenant, kind, payload="-", key="1", status="sent"):
         """Waits until the route has handled it, unless `status` is None."""
-        self.sql(tenant, f"INSERT INTO outbox_x ({self.quote}key{self.quote}, type, payload, headers) VALUES ('{key}', '{kind}', '{payload}', "
+        self.sql(tenant,
+                 f"INSERT INTO outbox_x ({self.quote}key{self.quote}, type, payload, headers) VALUES ('{key}', '{kind}', '{payload}', "
                  f"""'{{"tenant": "{self.prefix}forged", "drom.tenant": ["{self.prefix}forged", "db"]}}')""")
         if status:
             until(lambda: self.sql(tenant, "SELECT status FROM outbox_x ORDER BY id DESC LIMIT 1") == [status], f"{kind} of {tenant}")
@@ -318,13 +319,16 @@ class Schemas(InSchemas, unittest.TestCase):
     uri: outbox:own?maxPollDelay=50
     steps: [filter: {{ simple: "${{header.eventType}} == 'first'", steps: [to: "outbox:own"] }}]""")
         for tenant in "ab":
-            self.sql(tenant, """INSERT INTO outbox_x (event_id, type, payload, created_at) VALUES ('1', 'order.created', '{"n": 1}', '2026-01-01')""")
+            self.sql(tenant, """INSERT INTO outbox_x (event_id, type, payload, created_at)
+                                VALUES ('1', 'order.created', '{"n": 1}', '2026-01-01')""")
         until(lambda: self.sql("a", "UPDATE outbox_x SET status = 'due' WHERE status = 'sent' RETURNING id"), "the first delivery")
         until(lambda: self.cluster.count("outbox_merged") == 9, "the second delivery")
-        self.assertEqual(self.cluster.sql("SELECT coalesce(type, '-'), count(*), count(DISTINCT event_id::uuid) FROM outbox_merged GROUP BY 1 ORDER BY 2"),
+        self.assertEqual(self.cluster.sql("SELECT coalesce(type, '-'), count(*), count(DISTINCT event_id::uuid) "
+                                          "FROM outbox_merged GROUP BY 1 ORDER BY 2"),
                          [["-", "3", "2"], ["order.created", "6", "4"]])
         self.cluster.sql("INSERT INTO outbox_own (type, payload) VALUES ('first', '1')")
-        until(lambda: self.cluster.sql("SELECT type, status FROM outbox_own ORDER BY id") == [["first", "sent"], ["", "sent"]], "one new event")
+        until(lambda: self.cluster.sql("SELECT type, status FROM outbox_own ORDER BY id") == [["first", "sent"], ["", "sent"]],
+              "one new event")
 
     def test_an_event_that_fails_is_not_overtaken_in_a_batch(self):
         """The first event of each key fails: in an earlier step, in an option of the send, or at the target."""
@@ -334,7 +338,8 @@ class Schemas(InSchemas, unittest.TestCase):
     uri: outbox:from{n}?failurePolicy=park&maximumAttempts=1&maxPollDelay=50
     steps:
       - validate: {{ simple: "${{body}} != '1'" }}
-      - to: {{ uri: "{target.partition("?")[0]}", parameters: {{ {"durable: true, " * n}delay: "${{header.wait}}" }} }}""" for n, target in enumerate(targets))
+      - to: {{ uri: "{target.partition("?")[0]}", parameters: {{ {"durable: true, " * n}delay: "${{header.wait}}" }} }}""" for n,
+                         target in enumerate(targets))
         self.start((self.cluster.folder / "routes.yaml").read_text() + routes)
         until(lambda: self.cluster.count("pg_tables WHERE tablename IN ('outbox_from0', 'outbox_from1', 'outbox_to')") == 3, "the tables")
         self.cluster.sql("ALTER TABLE outbox_to ADD CHECK (payload <> '3')")
@@ -342,7 +347,8 @@ class Schemas(InSchemas, unittest.TestCase):
             self.cluster.sql(f"""INSERT INTO outbox_from{n} (key, payload, headers)
                 SELECT k, CASE WHEN i = 1 THEN k ELSE 9 END, json_build_object('wait', CASE WHEN i = 1 AND k = 2 THEN 'never' ELSE '1h' END)
                 FROM generate_series(1, 3) AS i, generate_series(1, 4) AS k ORDER BY i, k""")
-            until(lambda n=n: self.cluster.sql(f"SELECT count(*) FROM outbox_from{n} WHERE status <> 'due'") == [[("6", "8")[n]]], "the outcomes")
+            until(lambda n=n: self.cluster.sql(f"SELECT count(*) FROM outbox_from{n} WHERE status <> 'due'") == [[("6", "8")[n]]],
+                  "the outcomes")
             self.assertEqual(self.cluster.count(rows), (3, 6)[n])
 
     def test_ids_of_sent_on_events_differ_by_header_and_yield_to_a_unique_index(self):
@@ -385,7 +391,8 @@ class Schemas(InSchemas, unittest.TestCase):
     def test_statements_fail_in_a_schema_that_is_forbidden(self):
         self.add("a")
         role = self.prefix + "relay"
-        self.cluster.sql(f"CREATE TABLE moods (mood text); CREATE ROLE {role} LOGIN; GRANT ALL ON SCHEMA public, {self.place('a')} TO {role}; "
+        self.cluster.sql(f"CREATE TABLE moods (mood text); CREATE ROLE {role} LOGIN; "
+                         f"GRANT ALL ON SCHEMA public, {self.place('a')} TO {role}; "
                          f"GRANT ALL ON ALL TABLES IN SCHEMA public, {self.place('a')} TO {role}")
         self.addCleanup(self.cluster.sql, f"DROP OWNED BY {role}; DROP ROLE {role}")
         relay = self.start((self.cluster.folder / "routes.yaml").read_text().replace("user=postgres", f"user={role}") + f"""
@@ -416,7 +423,8 @@ class Schemas(InSchemas, unittest.TestCase):
       - aggregate: {{ correlationExpression: {{ header: id }}, aggregationStrategy: GroupedBody, completionTimeout: 1s, steps: [log: c] }}
 {others}""")
         ran = subprocess.run([sys.argv[1], "validate", path], capture_output=True, text=True)
-        return ran.returncode, sorted(re.findall(r"all tenants share this (\w+)", ran.stdout + ran.stderr) + re.findall(r"have (no tenant)", ran.stderr))
+        return ran.returncode, sorted(re.findall(r"all tenants share this (\w+)",
+                                                 ran.stdout + ran.stderr) + re.findall(r"have (no tenant)", ran.stderr))
 
     def test_keys_that_tenants_share_are_reported(self):
         call, shared = 'toD: "direct:on-${header.eventType}"', ["correlation", "correlation", "correlationExpression", "key", "timerKey"]
@@ -425,9 +433,11 @@ class Schemas(InSchemas, unittest.TestCase):
         self.assertEqual(self.warnings("", 'setHeader: { name: id, simple: "${header.tenant}/${body}" }, ' + call), (0, []))
         self.assertEqual(self.warnings("", 'setHeader: { name: id, simple: "tenant-${body[tenant_no]}" }, ' + call), (0, shared))
         self.assertEqual(self.warnings("", 'toD: "log:${header.tenant}"'), (0, []))
-        self.assertEqual(self.warnings("&tenantScope=keys", 'to: "outbox:y"', '- from: { uri: "outbox:y", steps: [to: "direct:on-book"] }'), (0, shared))
+        self.assertEqual(self.warnings("&tenantScope=keys", 'to: "outbox:y"',
+                                       '- from: { uri: "outbox:y", steps: [to: "direct:on-book"] }'), (0, shared))
         for scope, found in ("keys", []), ("all", ["no tenant"]):
-            self.assertEqual(self.warnings(f"&tenantScope={scope}", call, '- from: { uri: "direct:web", steps: [to: "direct:on-book"] }'), (0, found))
+            self.assertEqual(self.warnings(f"&tenantScope={scope}", call, '- from: { uri: "direct:web", steps: [to: "direct:on-book"] }'),
+                             (0, found))
         self.assertEqual(self.warnings("&tenantScope=all&tenantKind=database", call)[0], 78)
 
 

@@ -197,7 +197,8 @@ def run(options, kind, release=None):
         for node in nodes:
             node.kill()
         found = campaign.finish(rig.start(*stalls.OPTIONS, lease="3s"))
-    print(f"{kind}{' beside 0.3.0' * bool(release)}, seed {options.seed}: {options.kills + NODES} kills in {time.monotonic() - began:.0f} s, "
+    print(f"{kind}{' beside 0.3.0' * bool(release)}, seed {options.seed}: "
+          f"{options.kills + NODES} kills in {time.monotonic() - began:.0f} s, "
           f"{sum(map(len, campaign.got.values()))} deliveries in {campaign.arrivals()} requests; violations: {found or 0}", flush=True)
     return not found
 

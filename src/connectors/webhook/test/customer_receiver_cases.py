@@ -102,11 +102,13 @@ class Receivers:
 
     def at_once(self, path, bodies):
         with concurrent.futures.ThreadPoolExecutor(len(bodies)) as pool:
-            return list(pool.map(lambda body: self.rig.ask("POST", f"/telling/api/customers/{self.customer}/endpoints{path}", body), bodies))
+            return list(pool.map(lambda body: self.rig.ask("POST", f"/telling/api/customers/{self.customer}/endpoints{path}", body),
+                                 bodies))
 
     def test_requests_at_once_keep_the_limit_and_every_secret(self):
         self.bean, url = "telling", self.rig.endpoints.url + self.path
-        self.assertEqual(sorted(status for status, _ in self.at_once("", [{"url": url, "id": "one", "secret": SECRET}] * 8)), [201] + [409] * 7)
+        self.assertEqual(sorted(status for status, _ in self.at_once("", [{"url": url, "id": "one", "secret": SECRET}] * 8)),
+                         [201] + [409] * 7)
         self.assertEqual(sorted(status for status, _ in self.at_once("", [{"url": url}] * 8)), [201] * 2 + [409] * 6)
         secrets = [SECRET] + [answer["secret"] for _, answer in self.at_once("/one/secret", [{}] * 6)]
         self.api("POST", "/test")

@@ -44,7 +44,8 @@ class Settings(customer_api_cases.Case):
         listed = [{"name": "order.paid", **types["order.paid"]}, {"name": "order.sent", "description": "It has left.", "example": None}]
         self.assertEqual((self.rig.ask("GET", "/hooks/api/event-types")[1], self.page("GET", "/event-types")), (listed, listed))
         url = self.rig.endpoints.url + "/acme/one"
-        self.assertIn("did you mean 'order.paid'", self.api("POST", "/endpoints", {"url": url, "eventTypes": ["order.payd"]}, 400)["error"]["message"])
+        self.assertIn("did you mean 'order.paid'",
+                      self.api("POST", "/endpoints", {"url": url, "eventTypes": ["order.payd"]}, 400)["error"]["message"])
         self.rig.insert_endpoint("acme", "one", event_types="t")
         self.assertIn("no event type 't'", self.api("GET", "/endpoints/one")["error"])
         self.page("PATCH", "/endpoints/one", {"eventTypes": ["t", "invoice.*"]}, 400)
@@ -71,7 +72,8 @@ class Settings(customer_api_cases.Case):
             valid[:] = [f"token{len(endpoints.requests['/token'])}"]
             handler.reply(200, json.dumps({"access_token": valid[0], "token_type": "bearer", "expires_in": 3600}).encode())
 
-        endpoints.answers |= {"/token": issue, "/acme/one": lambda handler, _: 200 if handler.headers["Authorization"][7:] in valid else 401}
+        endpoints.answers |= {"/token": issue, "/acme/one": lambda handler,
+                              _: 200 if handler.headers["Authorization"][7:] in valid else 401}
         oauth = {"type": "oauth2", "tokenUrl": endpoints.url + "/token", "clientId": "me", "clientSecret": "word2", "scope": "a b"}
         self.api("PATCH", "/endpoints/one", {"login": oauth})
         self.deliver(2)
@@ -80,7 +82,8 @@ class Settings(customer_api_cases.Case):
         self.deliver(4)
         self.assertEqual([(one.headers["Authorization"], urllib.parse.parse_qs(one.body.decode())) for one in endpoints.requests["/token"]],
                          [("Basic bWU6d29yZDI=", {"grant_type": ["client_credentials"], "scope": ["a b"]})] * 2)
-        self.rig.until(lambda: [one["outcome"] for one in self.api("GET", "/endpoints/one/attempts")] == ["delivered"] * 4, "one attempt each")
+        self.rig.until(lambda: [one["outcome"] for one in self.api("GET", "/endpoints/one/attempts")] == ["delivered"] * 4,
+                       "one attempt each")
         for cause, body in {"needs its secret again": {"login": oauth | {"tokenUrl": endpoints.url, "clientSecret": "***"}},
                             "needs clientId": {"login": oauth | {"clientId": ""}}, "basic or oauth2": {"login": {"type": "digest"}},
                             "not this 'user'": {"login": {"type": "basic", "user": "a"}},
@@ -90,7 +93,8 @@ class Settings(customer_api_cases.Case):
         self.api("PATCH", "/endpoints/one", {"login": oauth | {"clientAuth": "body"}})
         self.assertIn("401 invalid_client", self.api("POST", "/endpoints/one/test")["error"])
         self.assertIn(b"client_secret=word2", endpoints.requests["/token"][-1].body)
-        seen = [self.api("GET", "/endpoints"), self.rig.log(), *(self.rig.sql(f"SELECT * FROM drom_hooks_{table}") for table in ("endpoints", "attempts"))]
+        seen = [self.api("GET", "/endpoints"), self.rig.log(),
+                *(self.rig.sql(f"SELECT * FROM drom_hooks_{table}") for table in ("endpoints", "attempts"))]
         self.assertNotRegex(str(seen), r"word\d|token\d")
 
         routes, asked = self.rig.folder / "routes.yaml", len(endpoints.requests["/token"])
@@ -101,13 +105,16 @@ class Settings(customer_api_cases.Case):
         self.assertEqual(len(endpoints.requests["/token"]), asked)
 
     def test_own_names_and_each_old_secret_until_its_time(self):
-        self.rig_with("idHeader: Shop-Id, timestampHeader: Shop-Time, signatureHeader: Shop-Signature, typeHeader: Shop-Event, userAgent: Shop/1")
+        self.rig_with("idHeader: Shop-Id, timestampHeader: Shop-Time, signatureHeader: Shop-Signature, "
+                      "typeHeader: Shop-Event, userAgent: Shop/1")
         self.rig.insert_endpoint("acme", "one")
         secrets = [self.api("POST", "/endpoints/one/secret", {"keepOld": keep})["secret"] for keep in ("1h", "1ms", "2h")]
         self.deliver(1)
         headers = self.last().headers
-        self.assertEqual((headers["Shop-Event"], headers["User-Agent"], headers["webhook-id"], headers["eventType"]), ("t", "Shop/1", None, None))
-        usual = {"webhook-id": headers["Shop-Id"], "webhook-timestamp": headers["Shop-Time"], "webhook-signature": headers["Shop-Signature"]}
+        self.assertEqual((headers["Shop-Event"], headers["User-Agent"], headers["webhook-id"], headers["eventType"]),
+                         ("t", "Shop/1", None, None))
+        usual = {"webhook-id": headers["Shop-Id"], "webhook-timestamp": headers["Shop-Time"],
+                 "webhook-signature": headers["Shop-Signature"]}
         for secret in (SECRET, *secrets[1:]):
             Webhook(secret).verify(self.last().body, usual)
         self.assertRaises(WebhookVerificationError, Webhook(secrets[0]).verify, self.last().body, usual)
@@ -139,7 +146,8 @@ class Settings(customer_api_cases.Case):
         self.rig.node.stop()
         copy = self.enterContext(Rig(PROGRAM, "sqlite", hooks='environment: "{{?environment}}"'))
         shutil.copy(self.rig.url, copy.url)
-        for n, (rig, properties) in enumerate(((copy, {"environment": "production"}), (self.rig, {"environment": "staging"}), (self.rig, {}))):
+        for n, (rig,
+                properties) in enumerate(((copy, {"environment": "production"}), (self.rig, {"environment": "staging"}), (self.rig, {}))):
             before = rig.log().count("this can be a copy")
             node = rig.start(*stalls.OPTIONS, **properties)
             rig.insert_events([("acme", "k", "t", 2 + n)])

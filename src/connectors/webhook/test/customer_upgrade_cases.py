@@ -49,7 +49,8 @@ class Upgrade:
                 rig.insert_endpoint("acme", "one")
             write(number)
             good = (number + 1) * (len(KEYS) - len(refused))
-            rig.until(lambda program=program, good=good: rests() and len(taken()) >= (good if program == PROGRAM else 40), "all that can go")
+            rig.until(lambda program=program, good=good: rests() and len(taken()) >= (good if program == PROGRAM else 40),
+                      "all that can go")
             self.assertEqual(node.stop(), 0)
             if number == 0:
                 self.assertLess(len(taken()), good, "some keys share a lane with a refused one")
