@@ -16,6 +16,9 @@ struct ReachedLimit {
   std::string option;
   size_t size = 0;
   bool is_pool = true;  // a full pool also fills the windows of the routes that use it
+  // Replaces the advice to raise `option`: what to change in the route, and the lines to write.
+  std::string advice = {};
+  std::string lines = {};
 };
 
 // Of the calling thread. If that is busy, no option gives more.

@@ -241,6 +241,13 @@ bool Pipeline::takes_batches() const {
       steps_, [](const Step& step) { return step.plain || step.waiting->takes_batches(); });
 }
 
+size_t Pipeline::batch_wanted() const {
+  size_t most = 1;
+  for (const Step& step : steps_)
+    if (step.waiting) most = std::max(most, step.waiting->batch_wanted());
+  return most;
+}
+
 bool Pipeline::pipelines() const {
   if (steps_.empty() || steps_.back().plain) return false;
   return steps_.back().waiting->pipelines() &&

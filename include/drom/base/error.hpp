@@ -61,6 +61,7 @@ struct Error {
   Blame blame = Blame::unclear;
   uint16_t status = 0;  // of the reply that caused the error: ${exception.statusCode}; 0: none
   LoadCause cause = LoadCause::mistake;  // only read at load time
+  uint16_t command = 0;  // which of the commands of one call has failed, from 1; 0: unknown
   // Which of the source's several destinations has failed; null if the failure concerns all.
   std::shared_ptr<Destination> destination;
 

@@ -76,6 +76,8 @@ class UnitOfWork {
   // True once commit() has committed the database (if any), even if a deferred send then failed.
   bool committed() const { return committed_; }
   async<> rollback();
+  // With `batch_max` above 1, commit() leaves the remaining sends to the caller.
+  std::vector<std::unique_ptr<DeferredAction>> take_deferred() { return std::move(deferred_); }
 
   // Runs `callback` after a successful commit. For caches that must hold only committed data.
   void on_commit(std::function<void()> callback) { after_commit_.push_back(std::move(callback)); }
@@ -84,6 +86,7 @@ class UnitOfWork {
   bool has_parts = false;  // parts, branches or rounds share it, so more locks can follow
   // Set if nothing repeats it after its commit: whether its data source stores deferred sends.
   std::optional<bool> final_captures;
+  size_t batch_max = 1;  // how many messages or parts may share a round trip
 
  private:
   async<Result<void>> store_sends();

@@ -36,6 +36,8 @@ class AsyncProcessor {
   // True if run() can take a batch even where the route guarantees sequential processing. The
   // difference must not be observable: all effects belong to the exchanges' transaction.
   virtual bool takes_batches() const { return false; }
+  // How many exchanges the step asks for at once, as `transacted` does with `batch`.
+  virtual size_t batch_wanted() const { return 1; }
   // True for a send that accepts several exchanges at once and overlapping calls. Effects must
   // occur in submission order, and each exchange gets its own outcome. As the last step of a route
   // it lets later exchanges start while one waits. An exchange is never submitted before the
@@ -81,6 +83,7 @@ class Pipeline final : public AsyncProcessor {
   // True if every step is plain or takes batches. The caller must run the whole batch in one
   // transaction unless no step has side effects.
   bool takes_batches() const override;
+  size_t batch_wanted() const override;  // the most that a step asks for
   // True if only the last step waits and it pipelines. Calls to run_to_send() can then overlap.
   bool pipelines() const override;
   bool takes_streams() const override { return true; }  // decided per step

@@ -88,6 +88,8 @@ struct ComponentInfo {
   // True if a computed URI with these options sends the body only when it delivers a stored message.
   bool (*leaves_body)(const std::vector<std::string>& options) = nullptr;
   bool only_shows = false;  // as StepTraits::only_shows
+  // Its producers usually pipeline (AsyncProcessor::pipelines()), so `toD` takes several messages too.
+  bool pipelines = false;
 
   bool stays_in_process() const { return calls_route || stands_in || in_process != InProcess::no; }
 };
