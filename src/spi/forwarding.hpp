@@ -38,6 +38,7 @@ class ForwardingProducer : public Wrapper<Producer> {
 
   async<> run(Batch& batch, Scope& scope) override { return inner_->run(batch, scope); }
   bool takes_batches() const override { return inner_->takes_batches(); }
+  size_t batch_wanted() const override { return inner_->batch_wanted(); }
   bool pipelines() const override { return inner_->pipelines(); }
   bool takes_streams() const override { return inner_->takes_streams(); }
   async<Result<void>> open() override { return inner_->open(); }
