@@ -61,6 +61,7 @@ class RouteGraph {
     std::string step = {};       // the id of the step that is being made
     StepPosition position = {};  // of that step
     std::string alias = {};      // the steps from here on also run under this name, as in a saga
+    size_t concurrency = 1;      // of its source
   };
   struct Call {
     enum class Kind : uint8_t {

@@ -57,6 +57,13 @@ struct AttemptHeader {
   bool only_if_kept = false;  // on other messages, the header is left from an earlier route
 };
 
+// Why `toD` can have several sends under way without changing the order at any receiver.
+struct Pipelining {
+  bool separate_paths = false;   // each path is a queue of its own
+  bool ordered_paths = false;    // sends to several paths arrive in the order of their calls
+  bool ordered_options = false;  // so do sends to one path with different options
+};
+
 struct ComponentInfo {
   std::string scheme;
   ConfigSpec (*spec)() = nullptr;
@@ -88,8 +95,8 @@ struct ComponentInfo {
   // True if a computed URI with these options sends the body only when it delivers a stored message.
   bool (*leaves_body)(const std::vector<std::string>& options) = nullptr;
   bool only_shows = false;  // as StepTraits::only_shows
-  // Its producers usually pipeline (AsyncProcessor::pipelines()), so `toD` takes several messages too.
-  bool pipelines = false;
+  // Of computed URIs with this query, in lower case. Null: none pipelines.
+  Pipelining (*pipelining)(std::string_view query) = nullptr;
 
   bool stays_in_process() const { return calls_route || stands_in || in_process != InProcess::no; }
 };
