@@ -61,7 +61,8 @@ class RouteGraph {
     std::string step = {};       // the id of the step that is being made
     StepPosition position = {};  // of that step
     std::string alias = {};      // the steps from here on also run under this name, as in a saga
-    size_t concurrency = 1;      // of its source
+    // If its steps pipeline: how many messages its source would run at once otherwise. Else 0.
+    size_t concurrency = 0;
   };
   struct Call {
     enum class Kind : uint8_t {
