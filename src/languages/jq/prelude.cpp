@@ -32,6 +32,9 @@ constexpr std::string_view kExchangeAndNumbers =
     " elif $f == \"json\" or $f == \"csv\" then _written(_format($f); \"\\\"\")"
     " elif $f == \"sh\" then _written(_format($f); \"'\")"
     " elif $f == \"tsv\" then _written(_format($f); \"\") else tostring | _format($f) end;"
+    // As in jq 1.6, so that every version agrees with the engine's own evaluator.
+    "def paths(f): . as $all | paths | select(. as $p | $all | getpath($p) | f);"
+    "def leaf_paths: paths(scalars);"
     // jq 1.6 lacks these two.
     "def abs: if . < 0 then -. else . end;"
     "def pick(f): . as $all | reduce path(f) as $p (null; setpath($p; $all | getpath($p)));";

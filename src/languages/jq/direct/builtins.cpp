@@ -25,6 +25,12 @@ Value call_shared(Evaluation& run, const Value& position, const Value& arguments
   return out ? run.exported(*out) : run.fail();
 }
 
+// Of the odd values, long ids, decimals and times are sure to be scalars in libjq.
+Value is_scalar(Evaluation& run, const Value& input, const Value&) {
+  if ((input.as_bytes() || input.as_real()) && run.type(input) == Type::odd) return run.give_up();
+  return !input.is_list() && !input.is_object();
+}
+
 // Functions that are composed of other nodes, by their number of arguments.
 struct Composer {
   Tree& tree;
@@ -63,9 +69,8 @@ struct Composer {
     if (name == "values") return select(compare(self, "!=", {}));
     if (name == "paths")
       return pipe(tree.add(Op::path, {named("recurse")}), select(compare(named("length"), ">", 0)));
-    if (name == "scalars")
-      return select(tree.add(Op::both, {compare(named("type"), "!=", "array"),
-                                        compare(named("type"), "!=", "object")}));
+    if (name == "leaf_paths") return compose("paths", named("scalars"));
+    if (name == "scalars") return select(tree.call(is_scalar));
     for (const std::string_view type :
          {"nulls", "booleans", "numbers", "strings", "arrays", "objects"})
       if (name == type)
@@ -86,6 +91,8 @@ struct Composer {
     if (name == "walk") return tree.add(Op::walk, {f});
     if (name == "path") return tree.add(Op::path, {f});
     if (name == "del") return tree.call(delete_paths, self, paths(f));
+    if (name == "paths") return tree.add(Op::paths_where, {f});
+    if (name == "delpaths") return tree.call(delete_paths, self, f);
     if (name == "pick") return tree.call(pick_paths, self, paths(f));
     if (name == "in") return tree.call(function_named("has", 1), f, self);
     if (name == "inside") return tree.call(function_named("contains", 1), f, self);

@@ -139,6 +139,7 @@ class Evaluation {
   bool each_path(const Node& node, const Value& input, List& path, Sink out);
   bool dispatch_path(const Node& node, const Value& input, List& path, Sink out);
   bool each_child(const Value& container, List& path, Sink out);
+  bool paths_where(const Node& condition, const Value& input, List& path, Sink out);
   bool assign(const Node& node, Value& target);
   bool first_output(const Node& body, const Value& input, std::optional<Value>& out);
   bool update_members(const Node& body, Value& target);

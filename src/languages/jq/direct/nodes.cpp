@@ -126,6 +126,10 @@ bool Evaluation::dispatch(const Node& node, const Value& input, Sink out) {
         return spend(2) && out(Value(path));
       });
     }
+    case Op::paths_where: {
+      List path;
+      return paths_where(node[0], input, path, out);
+    }
     case Op::assign:
     case Op::update: {
       Value value = paid(input);

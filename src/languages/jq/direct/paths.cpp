@@ -1,4 +1,4 @@
-// Paths, and what changes a value at them: assignments, del, pick, setpath.
+// Paths, and what changes a value at them: assignments, del, delpaths, pick, setpath.
 #include <algorithm>
 #include <span>
 
@@ -117,6 +117,23 @@ bool Evaluation::each_child(const Value& container, List& path, Sink out) {
   return true;
 }
 
+// A path comes once for each true output. Unlike `select`, this has no doubt about the text
+// "false", because the output of `scalars` is the value itself.
+bool Evaluation::paths_where(const Node& condition, const Value& input, List& path, Sink out) {
+  if (frames_ == kFramesMax || path.size() > kPathKeysMax) return refuse();
+  const auto take = [&](const Value& outcome) {
+    if (!is_true(outcome)) return true;
+    for (const Value& key : path) paid(key);
+    return spend(2) && out(Value(path));
+  };
+  ++frames_;
+  const bool whole = each_child(input, path, [&](const Value& child) {
+    return each(condition, child, take) && paths_where(condition, child, path, out);
+  });
+  --frames_;
+  return whole;
+}
+
 Value* Evaluation::place(Value& root, const List& path) {
   if (path.size() > kPathKeysMax) give_up();
   wraps_ += path.size();
@@ -228,6 +245,8 @@ Value pick_paths(Evaluation& run, const Value& input, const Value& paths) {
 }
 
 Value delete_paths(Evaluation& run, const Value& input, const Value& paths) {
+  if (!paths.is_list() || !std::ranges::all_of(*paths.as_list(), &Value::is_list))
+    return run.give_up();
   const Value ordered = sort_by(run, paths, paths);
   const List& all = run.list(ordered);
   if (!run.running() || (!all.empty() && all[0].as_list()->empty())) return {};

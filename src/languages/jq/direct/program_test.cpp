@@ -58,6 +58,40 @@ TEST(JqDirect, RunsEverydayPrograms) {
     EXPECT_EQ(verdict(text, parcel()), outputs) << text;
 }
 
+TEST(JqDirect, FlattensAnOrder) {
+  const Value order = *read_json(
+      R"({"id":9007199254740993,"note":null,"paid":false,"tags":[],"lines":[{"sku":"x","kg":1.50}]})");
+  const Value large = List(500, parcel().as_object()->find("lines")->as_list()->front());
+  for (
+      const std::string text :
+      {R"([paths(scalars) as $p | {key: ($p | map(tostring) | join(".")), value: getpath($p)}] | from_entries)",
+       R"(. as $in | reduce leaf_paths as $p ({}; . + {($p | map(tostring) | join(".")): ($in | getpath($p))}))",
+       R"(. as $in | reduce paths(scalars) as $p ({}; .[$p | join(".")] = ($in | getpath($p))))",
+       R"([leaf_paths as $p | {($p | join(".")): getpath($p)}] | add)"}) {
+    EXPECT_EQ(verdict(text, order),
+              R"([{"id":9007199254740993,"lines.0.sku":"x","lines.0.kg":1.5}])")
+        << text;
+    EXPECT_EQ(verdict(text + " | length", large), "[1500]") << text;
+  }
+}
+
+TEST(JqDirect, FindsAndDeletesPaths) {
+  const Value input = *read_json(R"([1,{"a":null},3])");
+  for (const auto& [text, outputs] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"paths(numbers, . == 3)", "[[0],[2],[2]]"},
+           {"paths(arrays), (1 | leaf_paths)", "[]"},
+           {"paths(.a)", "gave up"},
+           {"delpaths([paths(. == null)])", "[[1,{},3]]"},
+           {R"(delpaths([[0], [1, "a"], [2], [0], [7, 1]]))", "[[{}]]"},
+           {"delpaths([[-2]], [[0], []])", "[[1,3],null]"},
+           {"delpaths([[-1], [0]])", "gave up"},
+           {"delpaths([[{start: 0, end: 1}]])", "gave up"},
+           {"delpaths([[0, 0]])", "gave up"},
+           {"delpaths([[], 0])", "gave up"},
+           {"delpaths(0)", "gave up"}})
+    EXPECT_EQ(verdict(text, input), outputs) << text;
+}
+
 TEST(JqDirect, DeclinesWhatSomeLibjqRefusesOrReadsDifferently) {
   for (const char* const text : {"",
                                  ".e1",
@@ -138,7 +172,7 @@ TEST(JqDirect, GivesUpBeforeTimeMemoryOrStackRunOut) {
   Value deep;
   for (int i = 0; i < 500; ++i) deep = List{deep};
   for (const char* const text :
-       {".", "[..] | 1", "flatten", ". == .", "walk(.) | 1", "[paths] | 1"})
+       {".", "[..] | 1", "flatten", ". == .", "walk(.) | 1", "[paths] | 1", "[leaf_paths] | 1"})
     EXPECT_EQ(verdict(text, deep), "gave up") << text;
 }
 

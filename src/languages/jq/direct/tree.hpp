@@ -45,6 +45,7 @@ enum class Op : uint8_t {
   range,        // from, to
   walk,         // body
   path,         // paths
+  paths_where,  // condition
   assign,       // paths, operand; `function` combines the old value with the operand
   update,       // paths, body
 };
