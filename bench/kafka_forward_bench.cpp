@@ -3,12 +3,14 @@
 // the same settings for sending and an endless read-ahead. Promises: 70 % of the bare loop in
 // batches of up to 10,000 records, 50 % record by record, 10 % with 1,000 keys, of which the engine
 // never has two records of one under way, and 10 % with a single key in transactions of up to 2,000
-// records.
+// records. With the argument `singles` it prints only the rates of engine and bare loop record by
+// record, a line for each round.
 #ifdef DROM_KAFKA
 #include <librdkafka/rdkafka.h>
 
 #include <algorithm>
 #include <array>
+#include <cstdio>
 #include <cstdlib>
 #include <map>
 
@@ -216,11 +218,12 @@ double with_engine(const std::string& from, const std::string& to, size_t count,
   return rate;
 }
 
-bool bench() {
+bool bench(bool only_singles) {
   const size_t count = scaled(1'000'000);
   Bare bare;
   for (const auto& [topic, keys] :
        {std::pair(kIn, size_t{0}), std::pair(kKeyed, kKeys), std::pair(kOneKey, size_t{1})}) {
+    if (only_singles && keys > 0) continue;
     testing::make_kafka_topic(brokers(), topic, kPartitions);
     bare.fill(topic, count, keys);
   }
@@ -245,6 +248,15 @@ bool bench() {
     return rate([&](const std::string& to) { return with_engine(from, to, count, mode); },
                 mode == Mode::transactions);
   };
+  if (only_singles) {
+    with_bare(kIn);  // warms the broker
+    for (size_t round = 0; round < rounds(); ++round) {
+      const double engine = with_route(kIn, Mode::singles);
+      std::printf("%f %f\n", engine, with_bare(kIn));
+    }
+    testing::delete_kafka_topic(brokers(), kIn);
+    return true;
+  }
   Race batches, singles, keyed, one_key;
   for (size_t round = 0; round < rounds(); ++round) {
     batches.bare.push_back(with_bare(kIn));
@@ -266,7 +278,9 @@ bool bench() {
 }  // namespace
 }  // namespace drom::bench
 
-int main() { return drom::bench::bench() ? 0 : 1; }
+int main(int argc, char** argv) {
+  return drom::bench::bench(argc > 1 && std::string_view(argv[1]) == "singles") ? 0 : 1;
+}
 #else
 int main() { return 0; }
 #endif

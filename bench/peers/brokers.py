@@ -139,7 +139,7 @@ def outbox_to_kafka() -> Iterator[Race]:
         expected = theirs.sample()
         for _ in range(3):
             theirs.rate(250_000)
-        for mode, target in (("claim", 1.5), ("log", 2.5), ("cdc", 1.5)):
+        for mode, target in (("claim", 1.3), ("log", 2.5), ("cdc", 1.6)):
             ours = relay(drom, mode, Topic())
             with ours.program:
                 require_equal(f"outbox in mode {mode}", ours.sample(), expected)

@@ -18,6 +18,7 @@ AS_DOM = "- convertBodyTo: { type: org.w3c.dom.Document }"  # else Camel parses 
 RESHAPE = "{id, customer, total: (.items | map(.n * .price) | add), bulk: [.items[] | select(.n > 7) | .sku]}"
 WITH_DEF = "def total(f): map(f) | add; def cost: .n * .price; {id, total: (.items | total(cost)), pieces: (.items | total(.n))}"
 WITH_CAPTURE = r'{id} + ("\(.customer)-\(.id)@example.com" | capture("^(?<user>[a-z]+)-(?<number>\\d+)@(?<host>.+)$"))'
+FLATTEN = '[paths(scalars) as $p | {key: ($p | map(tostring) | join(".")), value: getpath($p)}] | from_entries'
 XSLT = f"- to: xslt:file:{HERE}/routes/invoice.xsl"
 
 
@@ -48,9 +49,9 @@ def race(title: str, target: float, route: str, hundreds: int, body: str, ours: 
                 partial(rate, native, 100 * hundreds, TURN), partial(rate, jvm, 100 * hundreds, TURN))
 
 
-def jq_race(title: str, hundreds: int, body: str, program: str) -> Iterator[Race]:
+def jq_race(title: str, hundreds: int, body: str, program: str, target: float = 2) -> Iterator[Race]:
     step = f"- setBody: {{ jq: {json.dumps(program)} }}"
-    return race(title, 2, "jq.yaml", hundreds, body, step, step)
+    return race(title, target, "jq.yaml", hundreds, body, step, step)
 
 
 ORDER = documents.order_json("${body}")
@@ -63,6 +64,7 @@ RACES: dict[str, Callable[[], Iterator[Race]]] = {
     "jq-large": partial(jq_race, "jq on 300 items", 2, documents.order_json("${body}", 300), RESHAPE),
     "jq-def": partial(jq_race, "jq with def", 50, ORDER, WITH_DEF),
     "jq-capture": partial(jq_race, "jq with capture", 50, ORDER, WITH_CAPTURE),
+    "jq-flatten": partial(jq_race, "jq that flattens an order", 10, ORDER, FLATTEN, 1.5),
     "xslt": partial(race, "XSLT on 10 items", 0.5, "step.yaml", 10, documents.order_xml("${body}"), XSLT, XSLT),
     "xpath": partial(race, "xpath", 3, "xpath.yaml", 10, documents.order_xml("${body}"), "", AS_DOM),
     "lua": partial(race, "lua", 1.2, "script.yaml", 50, ORDER, SUM_IN_LUA, SUM_IN_GROOVY, "Camel with Groovy"),

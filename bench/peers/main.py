@@ -7,6 +7,7 @@ import sys
 from dataclasses import asdict
 from pathlib import Path
 
+import batches
 import brokers
 import commits
 import distance
@@ -18,7 +19,7 @@ import web
 from results import HEADER, Race, chart
 
 RACES = {**in_memory.RACES, **libraries.RACES, **web.RACES, **commits.RACES, **brokers.RACES, **tables.RACES, **distance.RACES,
-         **watching.RACES}
+         **batches.RACES, **watching.RACES}
 
 
 def main() -> int:

@@ -13,14 +13,16 @@ from pathlib import Path
 from typing import Self
 
 HERE = Path(__file__).resolve().parent
-RELEASE, OLDER_RELEASE = "ac2d4bcd", "e8cdae5"
+LATER_RELEASE, RELEASE, OLDER_RELEASE = "2d98cc42", "ac2d4bcd", "e8cdae5"
 SCRATCH = tempfile.TemporaryDirectory(prefix="drom-peers.")
 
 LOGGER = "org.slf4j:slf4j-simple:2.0.17"
 CAMEL = (
     *(f"org.apache.camel:camel-{module}:4.22.3" for module in
-      "main core yaml-dsl timer direct log bean jackson xpath xslt csv platform-http-vertx kafka".split()),
+      "main core yaml-dsl timer direct log bean jackson xpath xslt csv platform-http-vertx kafka sql".split()),
+    "org.postgresql:postgresql:42.7.7", "com.zaxxer:HikariCP:6.3.0",
     "org.apache.camel:camel-jsonpath:4.18.0", "org.apache.camel:camel-groovy:4.18.0", "org.apache.camel:camel-jq:4.14.0", LOGGER)
+MARIADB = ("org.mariadb.jdbc:mariadb-java-client:3.5.3",)
 SPRING = ("org.springframework.amqp:spring-rabbit:4.1.0", LOGGER)
 DEBEZIUM = ("io.debezium:debezium-connector-postgres:3.7.1.Final", "org.apache.kafka:connect-runtime:4.3.1",
             "org.apache.kafka:connect-json:4.3.1", "org.slf4j:slf4j-api:2.0.17", LOGGER)
@@ -57,6 +59,10 @@ class Program:
     def wait_for_line(self, part: str) -> tuple[float, str]:
         self.wait_until(lambda: any(part in line for _, line in self.lines))
         return next(entry for entry in self.lines if part in entry[1])
+
+    def stop(self) -> None:
+        self.process.terminate()
+        self.process.wait(60)
 
     def freeze(self) -> None:
         self.process.send_signal(signal.SIGSTOP)

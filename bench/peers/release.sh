@@ -1,7 +1,15 @@
 #!/usr/bin/env bash
-# release.sh COMMIT: prints the optimised program of that commit. The first call builds it into a cache outside the tree.
+# release.sh COMMIT: prints the optimised program of that commit. The first call unpacks it from the compatibility suite, or
+# else builds it, into a cache outside the tree. COMMIT can also be a version of that suite.
 set -euo pipefail
 program=${XDG_CACHE_HOME:-$HOME/.cache}/dromedary/releases/$1/drom
+declare -A versions=([ac2d4bcd]=0.2.0 [2d98cc42]=0.3.0)
+packed=$(dirname "${BASH_SOURCE[0]}")/../../../shared/compat/program/drom-${versions[$1]:-$1}.xz
+if [[ ! -x $program && -f $packed ]]; then
+  xz -dc "$packed" | install -D /dev/stdin "$program.new"
+  # It may need the libraries of another Debian release.
+  if "$program.new" --version >/dev/null; then mv "$program.new" "$program"; fi
+fi
 if [[ ! -x $program ]]; then
   echo "bench: building release $1, once" >&2
   source=$(mktemp -d)

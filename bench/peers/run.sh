@@ -3,5 +3,5 @@
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 python=$("$here/../../tests/support/python_env.sh" "$here/requirements.txt")
-DROM_PROGRAM=$(readlink -f "$1") DROM_SERVERS=${DROM_SERVERS-postgres kafka rabbitmq} DROM_KAFKA_JVM="-Xmx1g -XX:+UseParallelGC" \
+DROM_PROGRAM=$(readlink -f "$1") DROM_SERVERS=${DROM_SERVERS-postgres mariadb kafka rabbitmq} DROM_KAFKA_JVM="-Xmx1g -XX:+UseParallelGC" \
   exec "$here/../../tests/support/with_servers.sh" "$python" -Bu "$here/main.py" "${@:2}"

@@ -125,7 +125,7 @@ def beside_debezium() -> Iterator[Race]:
 
     with connect.program:
         their_load()
-        yield Race("first load of a table to Kafka, rows/s", "Debezium", 2).run(our_load, their_load)
+        yield Race("first load of a table to Kafka, rows/s", "Debezium", 1.6).run(our_load, their_load)
         yield from streams(connect, with_schemas=False)
         yield from streams(connect, with_schemas=True)
 

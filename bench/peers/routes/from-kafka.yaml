@@ -1,0 +1,5 @@
+- route:
+    from:
+      uri: "kafka:@source@"
+      parameters: { brokers: "@kafka@", groupId: "@source@", autoOffsetReset: earliest@consumer@ }
+      steps: @steps@
