@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# counts.sh PROGRAM [REGEX [BASELINE]]: runs counts.py with the Python packages and the servers that it needs. BASELINE is a
+# program, by default the last release of the compatibility suite.
+set -euo pipefail
+here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+baseline=${3:-}
+if [[ -z $baseline ]]; then
+  last=$(printf '%s\n' "$here"/../../../shared/compat/program/drom-*.xz | sort -V | tail -1)
+  [[ -f $last ]] || { echo "counts: skipped, because there is no release in ../shared/compat/program"; exit 0; }
+  baseline=$("$here/release.sh" "$(basename "${last##*/drom-}" .xz)")
+fi
+python=$("$here/../../tests/support/python_env.sh" "$here/requirements.txt")
+DROM_PROGRAM=$(readlink -f "$1") DROM_SERVERS=${DROM_SERVERS-postgres kafka} \
+  exec "$here/../../tests/support/with_servers.sh" "$python" -Bu "$here/counts.py" "${2:-}" "$(readlink -f "$baseline")"
