@@ -250,7 +250,8 @@ class GoldenSql : public ::testing::TestWithParam<Dialect> {
       const Statements s = make_statements(GetParam(), *shape, SentPolicy::mark);
       for (const std::string& text : {s.read_all, s.read_some, s.read_untried, s.read_contents})
         db.record(text);
-      if (!s.read_ahead.empty()) db.record(s.read_ahead);
+      for (const std::string& text : {s.read_ahead, s.read_past_range, s.mark_range})
+        if (!text.empty()) db.record(text);
       db.end_case(format + ", ordering " + name);
     }
   }

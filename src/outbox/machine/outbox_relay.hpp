@@ -159,6 +159,12 @@ struct ReadRequest {
   std::vector<std::string> busy_keys;  // excluded: an earlier row of the key is in flight
   // Excluded: other rows in flight. A read ahead has fingerprints here, also of buffered rows.
   std::vector<int64_t> busy_ids;
+  std::vector<int64_t> ids_of_busy;  // of a read ahead: the id for each fingerprint
+
+  void leave_out(int64_t id, int64_t fingerprint) {
+    ids_of_busy.push_back(id);
+    busy_ids.push_back(fingerprint);
+  }
 };
 
 // Executed in this order, in one transaction where the store allows it.

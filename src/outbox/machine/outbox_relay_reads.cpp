@@ -40,8 +40,9 @@ ReadRequest OutboxRelay::read_ahead(SteadyTime now) {
   read.max = std::min(policy_.ahead_max, window_.pace(now));
   read.bytes = policy_.ahead_bytes;
   read.busy_ids.reserve(in_flight_.size() + buffer_.size());
-  for (const auto& [id, row] : in_flight_) read.busy_ids.push_back(row.fingerprint);
-  for (const RelayRow& row : buffer_) read.busy_ids.push_back(row.fingerprint);
+  read.ids_of_busy.reserve(in_flight_.size() + buffer_.size());
+  for (const auto& [id, row] : in_flight_) read.leave_out(id, row.fingerprint);
+  for (const RelayRow& row : buffer_) read.leave_out(row.id, row.fingerprint);
   // The rows behind a send that hangs would fill the buffer.
   for (const auto& [key, busy] : keys_in_flight_)
     if (now >= busy.since + kStall) read.busy_keys.push_back(key);

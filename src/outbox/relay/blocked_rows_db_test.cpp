@@ -43,7 +43,7 @@ class BlockedRowsDb : public PlacesDb {
     return out;
   }
 
-  DataTrip trip{{}, {}, ReadRequest{3, 0, false, true, {}, {}, {}}, 0};
+  DataTrip trip{{}, {}, ReadRequest{3, 0, false, true, {}, {}, {}, {}}, 0};
 };
 
 TEST_P(BlockedRowsDb, TheFloorLiesBelowTheFirstRowOfAnotherKeyThatIsDue) {

@@ -200,6 +200,28 @@ TEST_P(RelayStoreTest, AReadAheadObeysAllThatAnotherOneDoesAndEndsAtItsBytes) {
   for (const int64_t id : read("a", ahead)) EXPECT_EQ(sent_mark("a", id).bucket, ahead.buckets[0]);
 }
 
+TEST_P(RelayStoreTest, ARunOfRowsIsMarkedAndLeftOutWithoutItsGapsAndReplacedRows) {
+  lease("a", kLeaseBuckets);
+  Ids all(40);
+  for (int64_t& id : all) id = insert("");
+  read("a");
+  DataTrip marking;
+  ReadRequest ahead = everything();
+  ahead.bytes = 100;
+  for (const int64_t id : all) {
+    if (id == all[0] || id == all[7] || id == all[39]) continue;
+    marking.sent.push_back(sent_mark("a", id));
+    ahead.leave_out(id, fingerprint(id));
+  }
+  replace(all[20], "");
+  const Ids others{all[0], all[7], all[20], all[39]};
+  if (simulated() || GetParam() == StoreKind::postgres) {
+    EXPECT_EQ(read("a", ahead), others);
+  }
+  EXPECT_EQ(data("a", marking).refused, 1U);
+  EXPECT_EQ(read("a"), others);
+}
+
 TEST_P(RelayStoreTest, ALateCommitIsFoundAlthoughLaterIdsWereSent) {
   if (!concurrent_writers()) GTEST_SKIP() << "one writer at a time";
   lease("a", kLeaseBuckets);

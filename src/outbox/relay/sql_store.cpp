@@ -9,6 +9,7 @@
 #include "outbox/relay/bursts.hpp"
 #include "outbox/relay/creation_order.hpp"
 #include "outbox/relay/read_budget.hpp"
+#include "outbox/relay/read_command.hpp"
 #include "outbox/relay/relay_row.hpp"
 #include "outbox/relay/sent_purge.hpp"
 #include "outbox/relay/subscriber_feed.hpp"
@@ -27,6 +28,16 @@
 
 namespace drom::outbox {
 namespace {
+
+std::optional<RowRange> range_of(const std::vector<SentMark>& marks) {
+  std::vector<int64_t> ids, fingerprints;
+  for (const SentMark& mark : marks) {
+    if (mark.token != marks[0].token) return std::nullopt;
+    ids.push_back(mark.id);
+    fingerprints.push_back(mark.fingerprint);
+  }
+  return RowRange::of(ids, fingerprints);
+}
 
 class OutboxStore final : public RelayStore {
  public:
@@ -70,7 +81,10 @@ class OutboxStore final : public RelayStore {
   void add_dead_copies(const std::vector<FailedMark>& marks,
                        std::vector<sql::Command>& commands) const;
   sql::Command failed_marks(std::span<const FailedMark> marks) const;
-  sql::Command read(const ReadRequest& request, const std::optional<BlockedRows::Jump>& jump) const;
+  sql::Command read(const ReadRequest& request,
+                    const std::optional<BlockedRows::Jump>& jump) const {
+    return read_command(statements_, syntax_, request, jump);
+  }
   async<Result<std::vector<std::string>>> find_subscribers();
   bool is_copy(const sql::Command& command) const {
     return std::ranges::find(copies_, command.sql) != copies_.end();
@@ -180,6 +194,14 @@ std::vector<List> OutboxStore::params_of(const std::vector<SentMark>& marks) con
 void OutboxStore::add_sent_marks(const std::vector<SentMark>& marks,
                                  std::vector<sql::Command>& commands,
                                  std::vector<size_t>& counted) const {
+  if (auto range =
+          statements_.mark_range.empty() || !copies_.empty() ? std::nullopt : range_of(marks)) {
+    counted.push_back(commands.size());
+    commands.push_back(
+        {statements_.mark_range,
+         {range->first, fenced_by_, options_.owner, marks[0].token, range->fingerprints}});
+    return;
+  }
   for (const List& params : params_of(marks)) {
     for (const std::string& copy : copies_) commands.push_back({copy, params});
     counted.push_back(commands.size());
@@ -217,30 +239,6 @@ sql::Command OutboxStore::failed_marks(std::span<const FailedMark> marks) const 
     list.push_back(std::move(entry));
   }
   return {statements_.mark_failed, {to_json(Value(std::move(list))), fenced_by_, options_.owner}};
-}
-
-sql::Command OutboxStore::read(const ReadRequest& request,
-                               const std::optional<BlockedRows::Jump>& jump) const {
-  const sql::Dialect dialect = database_.dialect();
-  List keys;
-  keys.reserve(request.busy_keys.size());
-  for (const std::string& key : request.busy_keys) keys.push_back(key);
-  if (jump) keys.insert(keys.end(), jump->keys.begin(), jump->keys.end());
-  List params{id_list(dialect, request.busy_ids), to_json(Value(std::move(keys))),
-              static_cast<int64_t>(request.max)};
-  if (request.all_buckets && !request.untried && !jump && request.bytes == 0)
-    return {statements_.read_all, std::move(params)};
-  std::vector<int64_t> buckets(request.buckets.begin(), request.buckets.end());
-  for (int64_t b = 0; request.all_buckets && b < kLeaseBuckets; ++b) buckets.push_back(b);
-  params.push_back(id_list(dialect, buckets));
-  if (request.bytes > 0) {
-    params.push_back(static_cast<int64_t>(request.bytes));
-    return {statements_.read_ahead, std::move(params)};
-  }
-  const std::string& text = request.untried ? statements_.read_untried : statements_.read_some;
-  if (!jump) return {text, std::move(params)};
-  params.push_back(jump->floor);
-  return {above_floor(syntax_, text), std::move(params)};
 }
 
 // A single statement runs without a transaction, so an idle poll of SQLite takes no write lock.
@@ -440,7 +438,7 @@ async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip& trip, Error* failu
   const bool apart =
       trip.read && trip.read->bytes > 0 && (witnessed || !trip.sent.empty()) && trip.failed.empty();
   if (apart)
-    for (const SentMark& mark : trip.sent) trip.read->busy_ids.push_back(mark.fingerprint);
+    for (const SentMark& mark : trip.sent) trip.read->leave_out(mark.id, mark.fingerprint);
   if (trip.read && trip.read->bytes == 0) trip.read->max = budget_.limit(trip.read->max);
   if (apart && !statements_.before_read.empty()) commands.push_back({statements_.before_read, {}});
   std::optional<BlockedRows::Jump> jump;

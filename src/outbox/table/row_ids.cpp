@@ -1,5 +1,7 @@
 #include "outbox/table/row_ids.hpp"
 
+#include <algorithm>
+
 #include "drom/base/json.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 
@@ -71,6 +73,26 @@ std::string fingerprint_list(sql::Dialect dialect, const List& entries,
   pairs.reserve(entries.size());
   for (size_t i = 0; i < entries.size(); ++i) pairs.emplace_back(List{entries[i], fingerprints[i]});
   return to_json(Value(std::move(pairs)));
+}
+
+std::optional<RowRange> RowRange::of(std::span<const int64_t> ids,
+                                     std::span<const int64_t> fingerprints) {
+  constexpr size_t kRowsMin = 32, kIdsPerRowMax = 4, kWidth = 8;
+  if (ids.size() < kRowsMin || ids.size() != fingerprints.size()) return std::nullopt;
+  const auto [first, last] = std::ranges::minmax(ids);
+  if (first < 0 || static_cast<size_t>(last - first) >= kIdsPerRowMax * ids.size())
+    return std::nullopt;
+  std::vector<bool> taken(static_cast<size_t>(last - first) + 1);
+  std::string bytes(kWidth * taken.size(), '\0');
+  for (size_t i = 0; i < ids.size(); ++i) {
+    const auto at = static_cast<size_t>(ids[i] - first);
+    if (taken[at]) return std::nullopt;  // an id has come again
+    taken[at] = true;
+    for (size_t b = 0; b < kWidth; ++b)
+      bytes[kWidth * at + b] =
+          static_cast<char>(static_cast<uint64_t>(fingerprints[i]) >> (56 - 8 * b));
+  }
+  return RowRange{first, Value(Bytes(std::move(bytes)))};
 }
 
 void find_rows_by_rowid(TableShape& shape) {

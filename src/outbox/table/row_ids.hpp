@@ -4,6 +4,7 @@
 #pragma once
 
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,5 +62,16 @@ std::string row_list(sql::Dialect dialect, List entries);
 // Selects the fingerprints that the rows with these entries have now.
 sql::Command read_fingerprints(sql::Dialect dialect, const TableShape& shape, List entries);
 std::set<int64_t> fingerprints_in(const sql::Rows& read);
+
+// Rows whose ids lie close together, as those of a backlog do. The server finds the fingerprint of a row
+// by its position, and so has no list to parse and hash.
+struct RowRange {
+  // Empty if the rows are few or far apart.
+  static std::optional<RowRange> of(std::span<const int64_t> ids,
+                                    std::span<const int64_t> fingerprints);
+
+  int64_t first = 0;
+  Value fingerprints;  // eight bytes in network order for each id from `first` on; zero in the gaps
+};
 
 }  // namespace drom::outbox

@@ -41,7 +41,10 @@ struct Statements {
   std::string read_ahead;
   std::string read_contents;  // $1 rows. Columns: id, kColPayload to kColHeaders, fingerprint
   std::string copy_sent;      // goes before mark_sent, same parameters; "" where not needed
-  std::string mark_sent;    // $1 rows (row_ids.hpp), $2 resource, $3 owner, $4 token, $5 was_read()
+  std::string mark_sent;  // $1 rows (row_ids.hpp), $2 resource, $3 owner, $4 token, $5 was_read()
+  // These two take a RowRange (row_ids.hpp): its fingerprints in place of the list of fingerprints, and
+  // its first id in $6 or in place of the rows. "" where there is none.
+  std::string read_past_range, mark_range;
   std::string end_trouble;  // goes after mark_sent, $1 rows; "" where rows keep their own state
   std::string mark_failed;  // $1 a JSON list of marks, $2, $3
   size_t failed_max = SIZE_MAX;  // marks in that list

@@ -20,7 +20,7 @@ constexpr milliseconds kKeepRemoved{60'000};  // for the marks of its last rows
 constexpr Backoff kVisitAgain{milliseconds(100), 2, milliseconds(5000), 0};
 
 ReadRequest part_of(const ReadRequest& all, const Tenant& tenant, size_t max) {
-  ReadRequest out{max, 0, all.untried, all.all_buckets, all.buckets, {}, {}};
+  ReadRequest out{max, 0, all.untried, all.all_buckets, all.buckets, {}, {}, {}};
   const std::string prefix = tenant.place + "/";
   for (const std::string& key : all.busy_keys)
     if (key.starts_with(prefix)) out.busy_keys.push_back(key.substr(prefix.size()));

@@ -1,10 +1,41 @@
 #include "outbox/table/dialect/statements.hpp"
+#include "sql/leases.hpp"
 
 namespace drom::outbox {
 namespace {
 
+// The conditions on the row `alias` for a RowRange.
+struct RangeSql {
+  RangeSql(const TableShape& shape, std::string_view alias, const std::string& first,
+           const std::string& fingerprints) {
+    const std::string id = id_sql(sql::kPostgres, shape, alias);
+    within = "(" + id + " BETWEEN " + first + "::bigint AND " + first +
+             "::bigint + (octet_length(" + fingerprints + "::bytea) / 8 - 1))";
+    // Only a CASE keeps the server from computing a position outside the range.
+    listed = "CASE WHEN " + within + " THEN substr(" + fingerprints + "::bytea, (" + id + " - " +
+             first + "::bigint)::integer * 8 + 1, 8) = int8send(" +
+             fingerprint_sql(sql::kPostgres, shape, alias) + ") ELSE false END";
+  }
+  std::string within, listed;
+};
+
+std::string mark_range_statement(std::string mark, const TableShape& shape) {
+  const RangeSql range(shape, "", "$1", "$5");
+  for (const auto& [by_list, by_range] :
+       {std::pair(sql::kPostgres.in_ids("id", "$1"), range.within),
+        std::pair(was_read(sql::kPostgres, shape, ""), range.listed)})
+    mark.replace(mark.find(by_list), by_list.size(), by_range);
+  if (!shape.fenced) return mark;
+  // A test of one bit, where each row would be compared with up to 64 buckets.
+  const std::string leased = sql::is_leased(sql::kPostgres, "");
+  const size_t at = mark.find(leased), column = mark.rfind(' ', at - 1) + 1;
+  return mark.replace(column, at + leased.size() - column,
+                      "((SELECT bit_or(1::bigint << b) FROM generate_series(0, 63) AS b WHERE b" +
+                          leased + ") >> bucket::integer & 1 <> 0)");
+}
+
 // No row looks for a blocker if the table has none.
-std::string read_ahead_statement(const Syntax& syntax, const TableShape& shape) {
+std::string read_ahead_statement(const Syntax& syntax, const TableShape& shape, bool by_range) {
   const std::string fingerprint = fingerprint_sql(syntax, shape, "t");
   const sql::OneMoment& now = syntax.one_moment;
   const std::string text = "SELECT id, bucket, event_id, key, type, " + own_payload(shape) +
@@ -23,16 +54,20 @@ FROM (SELECT t.*, sum(coalesce(octet_length(t.payload::text), 0)
         AND w.id < t.id AND NOT {blocker_past} OFFSET 0))
   ORDER BY t.id LIMIT $3{bigint}) AS t
 WHERE drom_bytes <= $5{bigint} ORDER BY id)";
-  return syntax.fill(text, {{"table", shape.sql_table},
-                            {"waits", waits_for(shape.ordering, "w.key = t.key AND w.key <> ''")},
-                            {"expires_in", syntax.ms_until("t.expires_at")},
-                            {"buckets", among_ids(syntax, "t.bucket", "$4")},
-                            {"fingerprint", fingerprint},
-                            {"busy_ids", among_ids(syntax, fingerprint, "$1")},
-                            {"next_past", now.is_past("t.next_attempt_at")},
-                            {"available_past", now.is_past("t.available_at")},
-                            {"blocker_past", now.is_past("w.next_attempt_at")},
-                            {"busy_keys", syntax.in_texts("$2")}});
+  return syntax.fill(
+      text,
+      {{"table", shape.sql_table},
+       {"waits", waits_for(shape.ordering, "w.key = t.key AND w.key <> ''")},
+       {"expires_in", syntax.ms_until("t.expires_at")},
+       {"buckets",
+        "((SELECT bit_or(1::bigint << b) FROM unnest($4::text::integer[]) AS b) >> t.bucket::integer & 1 <> 0)"},
+       {"fingerprint", fingerprint},
+       {"busy_ids",
+        by_range ? RangeSql(shape, "t", "$6", "$1").listed : among_ids(syntax, fingerprint, "$1")},
+       {"next_past", now.is_past("t.next_attempt_at")},
+       {"available_past", now.is_past("t.available_at")},
+       {"blocker_past", now.is_past("w.next_attempt_at")},
+       {"busy_keys", syntax.in_texts("$2")}});
 }
 
 Statements postgres_statements(const TableShape& shape, SentPolicy sent) {
@@ -50,7 +85,10 @@ Statements postgres_statements(const TableShape& shape, SentPolicy sent) {
        .fence = " OFFSET 0"});
   out.failed_max = 64;  // a nested loop goes through the whole list for each mark
   out.before_read = kPostgresOutbox.follow_indexes();
-  if (!shape.foreign()) out.read_ahead = read_ahead_statement(sql::kPostgres, shape);
+  if (shape.foreign()) return out;
+  out.read_ahead = read_ahead_statement(sql::kPostgres, shape, false);
+  out.read_past_range = read_ahead_statement(sql::kPostgres, shape, true);
+  out.mark_range = mark_range_statement(out.mark_sent, shape);
   return out;
 }
 
