@@ -11,7 +11,7 @@ import documents
 import psycopg  # type: ignore[import-not-found]
 from channels import PREFETCH, Outbox, Queue, Record, Topic, kafka, plain, rabbit
 from confluent_kafka import OFFSET_END  # type: ignore[import-not-found]
-from programs import DEBEZIUM, OLDER_RELEASE, SPRING, Program, camel, drom, filled, free_port, java, new_file, release
+from programs import DEBEZIUM, RELEASE, SPRING, Program, camel, drom, filled, free_port, java, new_file, release
 from results import ROUNDS, SCALE, Race, require_equal
 
 SAMPLE = 2000
@@ -151,9 +151,9 @@ def outbox_to_kafka() -> Iterator[Race]:
 
 def latency() -> Iterator[Race]:
     for mode in ("claim", "log", "cdc"):
-        ours, earlier = relay(drom, mode, Topic()), relay(partial(release, commit=OLDER_RELEASE), mode, Topic())
+        ours, earlier = relay(drom, mode, Topic()), relay(release, mode, Topic())
         with ours.program, earlier.program:
-            yield Race(f"commit to Kafka in mode {mode}, median ms", f"release {OLDER_RELEASE}", 0.9, True).run(
+            yield Race(f"commit to Kafka in mode {mode}, median ms", f"release {RELEASE}", 0.9, True).run(
                 partial(median_latency, ours), partial(median_latency, earlier))
 
 

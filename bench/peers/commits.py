@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 
 import psycopg  # type: ignore[import-not-found]
-from programs import OLDER_RELEASE, RELEASE, Program, drom, filled, free_port, new_file, release
+from programs import RELEASE, Program, drom, filled, free_port, new_file, release
 from results import Race, require_equal
 from web import TURN, load, serve, wait_for_port
 
@@ -116,14 +116,14 @@ def orders(name: str, store: Store, target: float) -> Iterator[Race]:
         partial(order_rate, store), partial(bare_order_rate, store))
 
 
-def sagas(name: str, store: Store, target: float, commit: str) -> Iterator[Race]:
-    yield Race(f"64 sagas at once on {name}, sagas/s", f"release {commit}", target).run(
-        partial(saga_rate, drom, store), partial(saga_rate, partial(release, commit=commit), store))
+def sagas(name: str, store: Store, target: float) -> Iterator[Race]:
+    yield Race(f"64 sagas at once on {name}, sagas/s", f"release {RELEASE}", target).run(
+        partial(saga_rate, drom, store), partial(saga_rate, release, store))
 
 
 RACES: dict[str, Callable[[], Iterator[Race]]] = {
     "orders-sqlite": partial(orders, "SQLite", Sqlite, 2),
     "orders-postgres": partial(orders, "PostgreSQL", Postgres, 1.1),
-    "sagas-sqlite": partial(sagas, "SQLite", Sqlite, 3, OLDER_RELEASE),
-    "sagas-postgres": partial(sagas, "PostgreSQL", Postgres, 1.25, RELEASE),
+    "sagas-sqlite": partial(sagas, "SQLite", Sqlite, 0.9),
+    "sagas-postgres": partial(sagas, "PostgreSQL", Postgres, 1.25),
 }

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Self
 
 HERE = Path(__file__).resolve().parent
-LATER_RELEASE, RELEASE, OLDER_RELEASE = "2d98cc42", "ac2d4bcd", "e8cdae5"
+LATER_RELEASE, RELEASE = "2d98cc42", "ac2d4bcd"
 SCRATCH = tempfile.TemporaryDirectory(prefix="drom-peers.")
 
 LOGGER = "org.slf4j:slf4j-simple:2.0.17"
