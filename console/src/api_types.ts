@@ -98,6 +98,8 @@ export interface Limit {
   subject: string;
   option: string;
   size: number;
+  advice?: string;
+  lines?: string;
 }
 
 /** GET readings: the totals of each route, taken every five seconds for the last five minutes, oldest first. */

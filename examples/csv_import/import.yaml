@@ -20,8 +20,7 @@
               - split:
                   simple: ${body}
                   streaming: true
-                  group: 1000
                   steps:
                     # A crash between the commit and the move brings the file again.
-                    - to: "sql:INSERT OR REPLACE INTO items VALUES (:#sku, :#name)?batch=true"
+                    - to: "sql:INSERT OR REPLACE INTO items VALUES (:#sku, :#name)"
         - log: imported ${file:name}

@@ -67,6 +67,7 @@
       steps:
         - convertBodyTo: { type: String }
         - setHeader: { name: at, simple: "${header[kafka.offset]}" }
+        - transacted: { batch: 500 }
         - to: "sql:INSERT INTO enriched VALUES (:#at, :#${body}) ON CONFLICT (at) DO NOTHING?dataSource=customers"
 - route:
     id: enriched

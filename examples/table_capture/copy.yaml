@@ -25,6 +25,7 @@
         truncateBeforeLoad: true
       steps:
         - transacted:
+            batch: 500
             steps:
               - idempotentConsumer:
                   header: eventId

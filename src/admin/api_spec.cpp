@@ -32,7 +32,7 @@ constexpr Shape kShapes[] = {
      "stalls?:[Stall]"},
     {"Stall", "route, store, seconds:int, what, error"},
     {"Guess", "code, rule, route, location, what, hint, count:int, refused:bool"},
-    {"Limit", "subject, option, size:int"},
+    {"Limit", "subject, option, size:int, advice?, lines?"},
     {"Readings", "readings:[Reading]"},
     {"Reading", "now:int, routes:[Totals]"},
     {"Totals", "id, count:int, errors:int, seconds:number"},

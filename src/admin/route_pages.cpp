@@ -73,7 +73,9 @@ List limits_json(Engine& engine, const Presenter& show) {
       if (one.is_pool == pools)
         out.push_back(json({{"subject", show.text(one.subject)},
                             {"option", one.option},
-                            {"size", json_count(one.size)}}));
+                            {"size", json_count(one.size)},
+                            {"advice", valid_utf8(one.advice)},
+                            {"lines", one.lines}}));
   return out;
 }
 

@@ -8,6 +8,7 @@
 #include "drom/spi/build_context.hpp"
 #include "rt/gate.hpp"
 #include "rt/task_failures.hpp"
+#include "spi/attachments/batched.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -32,6 +33,13 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
     ++caller->pending;
     waiting_.push_back({std::move(message), caller});
     start_batch();
+  }
+
+  bool is_idle() const { return waiting_.empty() && parts_.publisher->connected(); }
+  // For a protocol without limits on a batch.
+  void send_now(std::vector<OutgoingPtr> batch, const std::shared_ptr<Caller>& caller) {
+    ++caller->pending;
+    spawn_detached(shard_.io, parts_.uri, publish(std::move(batch), caller), shared_from_this());
   }
 
   // Callers that wait for the same attempt share its failure.
@@ -77,6 +85,11 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
     gathering_ = true;
     ++in_flight_;
     spawn_detached(shard_.io, parts_.uri, send_batch(), shared_from_this());
+  }
+
+  async<> publish(std::vector<OutgoingPtr> batch, std::weak_ptr<Caller> caller) const {
+    co_await parts_.publisher->publish(batch);
+    finish(caller);
   }
 
   async<> send_batch() {
@@ -139,6 +152,10 @@ class BrokerProducer final : public Producer, public KeptForm, public HasSendTra
     const auto caller = std::make_shared<Caller>(Caller{queue_->clock().make_alarm()});
     std::vector<std::pair<Exchange*, OutgoingPtr>> sent;
     sent.reserve(batch.size());
+    // Gathering would let these messages change places with those for another endpoint.
+    const bool at_once =
+        !batch.empty() && attached<InCallOrder>(batch.front()) && queue_->is_idle();
+    std::vector<OutgoingPtr> direct;
     for (Exchange& exchange : batch) {
       if (!exchange.running()) continue;
       Identity identity{message_id(exchange.message.headers), own_key(exchange)};
@@ -149,8 +166,9 @@ class BrokerProducer final : public Producer, public KeptForm, public HasSendTra
         continue;
       }
       sent.emplace_back(&exchange, *message);
-      queue_->add(std::move(*message), caller);
+      at_once ? direct.push_back(std::move(*message)) : queue_->add(std::move(*message), caller);
     }
+    if (!direct.empty()) queue_->send_now(std::move(direct), caller);
     while (caller->pending > 0) co_await caller->finished->wait(milliseconds::max());
     for (const auto& [exchange, message] : sent) {
       if (message->failure)

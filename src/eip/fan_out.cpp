@@ -2,12 +2,14 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
+#include "machines/batch_cutter.hpp"
 #include "rt/completions.hpp"
 #include "rt/run_all.hpp"
 #include "rt/wait_list.hpp"
 #include "spi/attachments/caller.hpp"
 #include "spi/attachments/recall.hpp"
 #include "spi/background_work.hpp"
+#include "spi/key_order.hpp"
 
 namespace drom {
 namespace {
@@ -15,6 +17,7 @@ namespace {
 constexpr size_t kUnmergedMax = 1000;   // replies that wait for a slower part before them
 constexpr size_t kAbandonedMax = 1000;  // beyond this, a step waits for its late parts
 constexpr size_t kPartsPerTurn = 4096;  // then other routes get the thread
+constexpr size_t kPartBatchBytes = size_t{8} << 20U;
 
 // One exchange in one step. Once the gathering has stopped, workers touch neither the source of the
 // parts nor the original exchange, so both can be gone.
@@ -26,6 +29,9 @@ class Scatter {
         scope_(scope),
         unit_(original.unit),
         fails_on_timeout_(step.timeout.count() > 0 && step.fails_when_late(original)),
+        // For a caller, a part that only stops can end the step.
+        in_batches_(step.batches.size > 1 && step.batches.in_unit == (unit_ != nullptr) &&
+                    !(step.rules.stop_on_exception && has_caller(original))),
         outer_(attached<Recall>(original)),
         gathering_(step.rules, original, parts.size(),
                    step.rules.by_name ? parts.names() : std::vector<std::string>()),
@@ -43,6 +49,7 @@ class Scatter {
   }
 
   async<> run_all_parts() {
+    if (in_batches_) return work_in_batches();
     if (workers_ == 1 && !timed()) return work();
     std::vector<async<>> all;
     if (timed()) all.push_back(watch());
@@ -185,11 +192,62 @@ class Scatter {
     if (--workers_ == 0) decided_.ring_all();
   }
 
+  // The parts that are ready, after the steps that each takes alone. One that can end the whole step
+  // is the last.
+  async<Batch> take_parts(Scope& scope) {
+    Batch out, one(1);
+    for (size_t bytes = 0; out.size() < step_.batches.size && bytes < kPartBatchBytes;) {
+      if (!parts_.ready() || !parts_.next(one.front())) break;
+      begin(one.front());
+      if (!step_.batches.alone.empty()) co_await run_some_steps(step_.batches.alone, one, scope);
+      const Exchange& part = out.emplace_back(std::exchange(one.front(), Exchange()));
+      bytes += part.message.body.raw().size();
+      if (part.failed() || (unit_ && unit_->rollback_only()) ||
+          (!part.running() && step_.rules.stop_on_exception))
+        break;
+    }
+    co_return out;
+  }
+
+  async<> work_in_batches() {
+    Scope scope = scope_;
+    BatchCutter cutter(step_.batches.size);
+    Batch taken, batch;
+    std::span<Exchange> rest;
+    while (!gathering_.stopped()) {
+      if (rest.empty() && !parts_.ready()) {
+        co_await fill();
+        continue;
+      }
+      if (rest.empty()) {
+        taken = co_await take_parts(scope);
+        if (taken.empty()) break;
+        rest = taken;
+      }
+      const std::span<Exchange> some = rest.first(std::min(cutter.next(), rest.size()));
+      batch.assign(std::make_move_iterator(some.begin()), std::make_move_iterator(some.end()));
+      const std::optional<size_t> suspect = co_await step_.batches.run(batch, scope);
+      if (suspect) {
+        std::ranges::move(batch, some.begin());
+        cutter.rolled_back(*suspect);
+        continue;
+      }
+      cutter.ended(batch.size(), batch.size() > 1 || !(batch[0].failed() || batch[0].handled));
+      rest = rest.subspan(batch.size());
+      for (Exchange& part : batch) {
+        if (part.completions) co_await Completions::end_branch(part);
+        end(taken_++, part);
+        if (taken_ % kPartsPerTurn == 0) co_await scope.clock.sleep(milliseconds(0));
+      }
+    }
+  }
+
   FanOut& step_;
   PartSource& parts_;
   const Scope scope_;
   UnitOfWork* const unit_;
   const bool fails_on_timeout_;
+  const bool in_batches_;
   std::shared_ptr<Recall> outer_;
   std::shared_ptr<Recall> recall_;  // null: parts always run to their end
   Gathering gathering_;

@@ -9,6 +9,7 @@
 
 #include "drom/spi/processor.hpp"
 #include "eip/gathering.hpp"
+#include "eip/part_batches.hpp"
 
 namespace drom {
 
@@ -43,6 +44,7 @@ struct FanOut {
   bool fails_when_late(const Exchange& original) const;
 
   GatherRules rules;
+  PartBatches batches;
   size_t at_once = 1;
   milliseconds timeout{0};  // 0: none
   OnTimeout on_timeout = OnTimeout::go_on;

@@ -10,17 +10,17 @@
 #include "eip/inbox_checks.hpp"
 #include "eip/merged_lists.hpp"
 #include "eip/send/read_replies.hpp"
+#include "eip/statement_order.hpp"
 #include "eip/unbatched.hpp"
 #include "engine/around/arounds.hpp"
 #include "engine/catalog/catalog.hpp"
 #include "engine/context.hpp"
 #include "engine/endpoint_options.hpp"
 #include "engine/engine_env.hpp"
+#include "engine/original_messages.hpp"
 #include "engine/run/block_handler.hpp"
 #include "engine/run/crash_counter.hpp"
 #include "engine/stand_ins.hpp"
-#include "expr/host.hpp"
-#include "spi/arrival.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
 #include "spi/deliveries.hpp"
@@ -39,40 +39,6 @@ namespace drom {
 namespace {
 
 bool disabled(const StepSpec& spec) { return spec.text("disabled") == "true"; }
-
-// The `users`, and the routes that can run one of them inline.
-std::vector<RouteRunner*> leading_to(const std::vector<BuiltRoute>& routes,
-                                     const std::set<std::string>& users, const RouteGraph& graph) {
-  std::vector<RouteRunner*> out;
-  if (users.empty()) return out;
-  const bool callable = std::ranges::any_of(
-      users, [&](const std::string& id) { return graph.routes().at(id).is_inline; });
-  const RouteGraph::Bits leads = graph.pass_to_callers(
-      [&](const RouteGraph::Route& route) {
-        return users.contains(route.id) || (callable && route.computes_targets) ? 1U : 0U;
-      },
-      [&](size_t call, const RouteGraph::Route& called) {
-        return called.is_inline && graph.calls()[call].is_fixed();
-      });
-  for (const BuiltRoute& route : routes)
-    if (leads.at(&graph.routes().at(route.runner->id())) != 0) out.push_back(route.runner.get());
-  return out;
-}
-
-// Keeping the original message loads a stream, so only routes that lead to a use of it do that.
-void keep_originals(const std::vector<BuiltRoute>& routes, std::set<std::string> users,
-                    BuildContext& context) {
-  const bool all = expr::allows_original_message(context.properties());
-  for (const BuiltRoute& route : routes)
-    if (all || route.runner->wants_original()) users.insert(route.runner->id());
-  const RouteGraph& graph = RouteGraph::of(context);
-  for (RouteRunner* const route : leading_to(routes, users, graph)) route->keep_original();
-  users.clear();
-  for (const std::string& source : ArrivalUsers::of(context).sources)
-    for (const size_t call : graph.calls_to(source)) users.insert(graph.calls()[call].caller->id);
-  users.erase("");  // beans
-  for (RouteRunner* const route : leading_to(routes, users, graph)) route->keep_arrivals();
-}
 
 void describe_source(Endpoint& source, StepPlace& place, RouteRunner& runner,
                      const Registry& registry) {
@@ -120,7 +86,8 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
     if (route.runner && Deliveries::of(context_).chooses())
       route.runner->set_chooses_destinations();
   for (const BuiltRoute& route : routes)
-    route.runner->set_origins(CallOrigins::of_route(route.runner->id(), route.uri, context_));
+    route.runner->set_origins(
+        CallOrigins::of_route(route.runner->id(), route.uri, route.runner->pipelines(), context_));
   return routes;
 }
 
@@ -211,8 +178,12 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   const size_t scripts_before = scripts_loaded();
   std::unique_ptr<Pipeline> pipeline = frame ? frame->frame(build_steps) : build_steps();
   if (scripts_loaded() > scripts_before && pipeline->plain()) out.runner->set_waits_for_scripts();
+  if (out.consumer && !frame)
+    out.runner->set_batch_advice(BatchAdvice::of(spec.steps, out.consumer->traits(), context_));
   out.runner->set_completions(arounds.end_route());
   out.runner->set_body(std::move(pipeline), std::move(policy));
+  if (out.consumer && out.runner->pipelines())
+    node.concurrency = out.consumer->traits().in_flight_max;
   return out;
 }
 
@@ -374,8 +345,10 @@ std::unique_ptr<Pipeline> Planner::build_pipeline(const std::vector<StepSpec>& s
          Deliveries::only_rewrite({&specs[effects_end - 1], 1}, context_.registry()))
     --effects_end;
   std::vector<Step> steps;
+  std::vector<size_t> starts;
   for (size_t i = 0; i < specs.size(); ++i) {
     if (disabled(specs[i])) continue;
+    starts.push_back(graph.next_call());
     StepPosition position = RouteGraph::current(context_).position;
     position.first = position.first && deliveries.sends() == sends_before;
     position.fresh = position.fresh && acting_steps_ == acting_before &&
@@ -396,7 +369,8 @@ std::unique_ptr<Pipeline> Planner::build_pipeline(const std::vector<StepSpec>& s
   }
   // A step that could not be made has been reported; the pipeline will not run.
   std::erase_if(steps, [](const Step& step) { return !step.plain && !step.waiting; });
-  auto out = std::make_unique<Pipeline>(std::move(steps));
+  auto out = keeping_statement_order(std::make_unique<Pipeline>(std::move(steps)), specs, starts,
+                                     context_);
   sites.add_block(*out, first_send);
   return out;
 }

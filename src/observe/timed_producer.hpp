@@ -27,6 +27,7 @@ class TimedProducer final : public ForwardingProducer {
       : ForwardingProducer(std::move(inner)), meter_(meter) {}
 
   async<> run(Batch& batch, Scope& scope) override;
+  const Durations& durations() const { return meter_.took; }
 
  private:
   SendMeter meter_;

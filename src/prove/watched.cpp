@@ -89,7 +89,9 @@ class WatchedTarget final : public ForwardingProducer {
     std::vector<std::string> bodies;
     for (const Exchange& exchange : batch)
       bodies.push_back(world.trial.scenario->probing ? exchange.message.body.to_text() : "");
-    if (world.refuses(uri_, bodies.front())) {
+    const auto refused = std::ranges::find_if(
+        bodies, [&](const std::string& body) { return world.refuses(uri_, body); });
+    if (refused == bodies.begin() || (refused != bodies.end() && boundary.unit)) {
       error = refused_call();
       if (!is_file) error->type = "23000";  // a constraint
       if (!is_file && batch.front().unit) batch.front().unit->mark_rollback_only();
@@ -115,7 +117,7 @@ class WatchedTarget final : public ForwardingProducer {
     bool committed = false;
     for (size_t i = 0; i < batch.size(); ++i) {
       const Exchange& exchange = batch[i];
-      if (exchange.failed()) continue;
+      if (!exchange.running()) continue;
       // A statement with a result leaves the count of an earlier one.
       const Value* const rows = statement_.empty() || has_word(statement_, "returning")
                                     ? nullptr

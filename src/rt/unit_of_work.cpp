@@ -73,6 +73,7 @@ async<Result<void>> UnitOfWork::commit() {
   for (const auto& callback : after_commit_) callback();
   after_commit_.clear();
   Result<void> out;
+  if (batch_max > 1) co_return out;
   // Attempt every send: the database has committed, so one failing target must not block the rest.
   const std::vector<std::unique_ptr<DeferredAction>> actions = std::move(deferred_);
   deferred_.clear();

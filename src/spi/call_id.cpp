@@ -15,7 +15,6 @@ constexpr std::string_view kDeliveryId = "CamelDeliveryId";
 constexpr std::string_view kSagaKey = "SagaKey";
 // These names are stored. Each is present only where it differs from the header that it stands for.
 constexpr std::string_view kStoredId = "drom.callId";
-constexpr std::string_view kStoredEvent = "drom.eventId";
 constexpr std::string_view kStoredKey = "drom.requestId";
 constexpr std::string_view kSetHeaders = "drom.setHeaders";  // their names, in a captured send
 constexpr std::string_view kLaterPart = "drom.laterPart";    // in a captured send

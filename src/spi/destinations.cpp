@@ -20,8 +20,9 @@ constexpr size_t kEntriesKept = 16'384;
 // A send that holds a place, or waits for one. It leaves also when it is cancelled.
 class Destinations::Visit {
  public:
-  Visit(Destinations& all, EntryPtr at) : all_(all.shared_from_this()), at_(std::move(at)) {
-    all_->change(*at_, 0, 1, at_->slow);
+  Visit(Destinations& all, EntryPtr at, size_t messages)
+      : all_(all.shared_from_this()), at_(std::move(at)), count_(static_cast<int>(messages)) {
+    all_->change(*at_, 0, count_, at_->slow);
   }
   Visit(const Visit&) = delete;
   ~Visit() {
@@ -35,12 +36,12 @@ class Destinations::Visit {
     } else if (began_) {
       slow = slow || at_->quick_at + kSlow <= now;
     }
-    all_->change(*at_, began_ ? -1 : 0, began_ ? 0 : -1, slow);
+    all_->change(*at_, began_ ? -count_ : 0, began_ ? 0 : -count_, slow);
   }
 
   void begin() {
     began_ = all_->clock_.steady();
-    all_->change(*at_, 1, -1, at_->slow);
+    all_->change(*at_, count_, -count_, at_->slow);
     watch(*began_);
   }
   // One send that hangs among quick ones does not make the destination slow.
@@ -63,6 +64,7 @@ class Destinations::Visit {
 
   std::shared_ptr<Destinations> all_;
   EntryPtr at_;
+  int count_;
   std::optional<SteadyTime> began_;
   SteadyTime review_at_{};
   std::optional<std::list<Visit*>::iterator> young_;
@@ -203,13 +205,15 @@ async<> Destinations::send_chosen(const Address& to, SendWay way, Producer& prod
                                   Scope& scope) {
   const Levels at = levels_of(to, way);
   for (const EntryPtr* const one : at.all())
-    if (*one) (*one)->arrived();
+    for (size_t i = 0; *one && i < batch.size(); ++i) (*one)->arrived();
   const EntryPtr& host = to.url_is_receiver ? at.url : at.service ? at.service : at.server;
   std::optional<Visit> visit;
-  if (host && batch.size() == 1) {
-    if (host->room() == 0 && way.repeats_nothing && o_.turns_back)
-      co_return turn_back(batch.front(), host, "is slow");
-    visit.emplace(*this, host);
+  if (host) {
+    if (host->room() == 0 && way.repeats_nothing && o_.turns_back) {
+      for (Exchange& exchange : batch) turn_back(exchange, host, "is slow");
+      co_return;
+    }
+    visit.emplace(*this, host, batch.size());
     while (host->running >= host->places && !closed())
       co_await host->line.wait(clock_, milliseconds::max());
   }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 
 #include "drom/spi/processor.hpp"
 
@@ -43,5 +44,7 @@ class FailedKeys {
 
 // Pipeline::run(), in which no step that waits gets a message behind a failed one of its key.
 async<> run_in_key_order(Pipeline& pipeline, Batch& batch, Scope& scope);
+// Pipeline::run() for some of its steps.
+async<> run_some_steps(std::span<Step> steps, Batch& batch, Scope& scope);
 
 }  // namespace drom

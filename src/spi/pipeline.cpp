@@ -413,6 +413,10 @@ async<> run_in_key_order(Pipeline& pipeline, Batch& batch, Scope& scope) {
   return run_steps(pipeline.steps(), batch, scope, false, true);
 }
 
+async<> run_some_steps(std::span<Step> steps, Batch& batch, Scope& scope) {
+  return run_steps(steps, batch, scope);
+}
+
 async<> Pipeline::run_to_send(Batch& batch, Batch& before, Scope& scope) {
   DROM_ASSERT(pipelines());
   const std::span<Step> steps(steps_);

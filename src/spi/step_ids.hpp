@@ -36,4 +36,7 @@ class StepIdUsers {
   RouteGraph::Bits reached_;
 };
 
+// The header in which a store leaves another event id than the header eventId has. The name is stored.
+inline constexpr std::string_view kStoredEvent = "drom.eventId";
+
 }  // namespace drom

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "generated/header_names.hpp"
 #include "spi/forwarding.hpp"
+#include "spi/only_send.hpp"
 #include "spi/sent_type.hpp"
 
 namespace drom {
@@ -21,6 +22,7 @@ class WithCallIds final : public ForwardingProducer, public Receiver, public Che
         message_ids_(traits.message_ids),
         stores_(traits.stores) {}
 
+  bool takes_message_ids() const { return message_ids_ || stores_ || is_third_party(); }
   Result<void> check_headers(Exchange& exchange, Scope& scope) const override {
     return has_type(exchange) ? type_.check(exchange, scope.eval()) : Result<void>();
   }
@@ -134,6 +136,11 @@ Result<std::unique_ptr<Producer>> with_call_ids(Result<std::unique_ptr<Producer>
   if (!producer) return producer;
   return std::unique_ptr<Producer>(
       std::make_unique<WithCallIds>(std::move(*producer), context, receiver, typed));
+}
+
+bool takes_message_ids(Producer& producer) {
+  const auto* const ids = interface_of<WithCallIds>(producer);
+  return !ids || ids->takes_message_ids();
 }
 
 std::string message_id(const Headers& headers) {

@@ -4,6 +4,7 @@
 #include "rt/gate.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/dialect/syntax.hpp"
+#include "sql/failed_command.hpp"
 
 namespace drom::sql {
 namespace {
@@ -56,6 +57,7 @@ async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Comm
   if (rows && catalog) postpone({{catalog->leave_schema(), {}}, [](Result<Rows>&) {}});
   if (!rows) {
     failed_ = rows.error();
+    failed_->command = kEarlierCall;
     co_await send_rollback();
   }
   co_return rows;

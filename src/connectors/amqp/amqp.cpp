@@ -141,13 +141,15 @@ void register_amqp_connector(Registry& registry) {
                         {"org.apache.activemq.pool.PooledConnectionFactory",
                          "org.apache.activemq.jms.pool.PooledConnectionFactory",
                          "org.springframework.jms.connection.CachingConnectionFactory"}});
-  registry.add(ComponentInfo{.scheme = "amqp",
-                             .spec = jms::endpoint_spec,
-                             .make = jms::make_amqp,
-                             .aliases = {"jms", "activemq", "activemq6", "sjms", "sjms2"},
-                             .message_id_headers = {"JMSMessageID"},
-                             .cure = {.risky_options = {"concurrentConsumers"}},
-                             .attempts = {"JMSXDeliveryCount", 1}});
+  registry.add(ComponentInfo{
+      .scheme = "amqp",
+      .spec = jms::endpoint_spec,
+      .make = jms::make_amqp,
+      .aliases = {"jms", "activemq", "activemq6", "sjms", "sjms2"},
+      .message_id_headers = {"JMSMessageID"},
+      .cure = {.risky_options = {"concurrentConsumers"}},
+      .attempts = {"JMSXDeliveryCount", 1},
+      .pipelining = [](std::string_view) { return Pipelining{.separate_paths = true}; }});
 }
 
 }  // namespace drom

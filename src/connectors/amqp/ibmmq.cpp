@@ -146,7 +146,8 @@ ComponentInfo ibmmq_component() {
           .spec = ibmmq_spec,
           .make = make_ibmmq,
           .message_id_headers = {"JMSMessageID"},
-          .cure = {.risky_options = {"concurrentConsumers"}}};
+          .cure = {.risky_options = {"concurrentConsumers"}},
+          .pipelining = [](std::string_view) { return Pipelining{.separate_paths = true}; }};
 }
 
 }  // namespace drom::jms

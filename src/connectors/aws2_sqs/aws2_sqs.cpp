@@ -257,6 +257,7 @@ void register_aws2_sqs_connector(Registry& registry) {
   for (const char* const scheme : {"aws2-sqs", "aws2-sns"})
     add_usage_rules(registry, scheme, {.names_errors = true});
   ComponentInfo info{"aws2-sqs", sqs::queue_spec, sqs::make_queue_endpoint};
+  info.pipelining = [](std::string_view) { return Pipelining{.separate_paths = true}; };
   info.steering = {{"CamelAwsSqsOperation", "write operation at the endpoint"}};
   info.message_id_headers = {sqs::kMessageIdHeader};
   info.stubbed_by_star = true;

@@ -318,6 +318,7 @@ Result<std::unique_ptr<Endpoint>> make_topic_endpoint(const Config& config, Buil
 
 ComponentInfo sns_component() {
   ComponentInfo out{"aws2-sns", topic_spec, make_topic_endpoint};
+  out.pipelining = [](std::string_view) { return Pipelining{.separate_paths = true}; };
   out.limits_size = out.stubbed_by_star = true;
   return out;
 }

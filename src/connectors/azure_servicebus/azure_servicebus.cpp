@@ -353,6 +353,7 @@ void register_azure_servicebus_connector(Registry& registry) {
       {.needs = {{OptionSide::source, {"subscriptionName"}, {"serviceBusType=topic"}},
                  {OptionSide::source, {"sessionIdleTimeout"}, {"sessionEnabled=true"}}}});
   ComponentInfo info{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint};
+  info.pipelining = [](std::string_view) { return Pipelining{.separate_paths = true}; };
   info.message_id_headers = {"amqp.servicebus.messageId", "amqp.servicebus.sequenceNumber"};
   info.cure = {"messageId", "${header[amqp.servicebus.messageId]}", {"serviceBusReceiveMode"}};
   info.sends_list_items = true;

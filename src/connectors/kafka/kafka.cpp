@@ -259,6 +259,11 @@ void register_kafka_connector(Registry& registry) {
   constexpr const char* kTopic = "choose the topic at the step: `overrideTopic=${header.topic}`";
   constexpr const char* kTime = "leave it out: a record has the time at which it is sent";
   ComponentInfo info{"kafka", kafka::endpoint_spec, kafka::make_kafka};
+  info.pipelining = [](std::string_view query) {
+    const bool plain =
+        query.find("transactionalid") == query.npos && query.find("transactionid") == query.npos;
+    return Pipelining{.separate_paths = plain, .ordered_options = plain};
+  };
   info.message_id_headers = {"kafka.topic", "kafka.partition", "kafka.offset", "kafka.timestamp"};
   info.cure = {
       .message_id = "${header[kafka.topic]}-${header[kafka.partition]}-${header[kafka.offset]}",

@@ -206,10 +206,10 @@ class KafkaConsumer final : public Consumer,
       fill(exchange, record_of(one), reader);
       exchange.delivery = one.handle;
       exchange.redelivered = subscription_.may_have_run(one.partition, record_of(one));
-      // Records without a key are ordered by partition if processing is concurrent. Transactions
-      // always are, because they commit consecutive offsets.
+      // Records without a key are ordered by partition if they can run at once or in a batch.
+      // Transactions always are, because they commit consecutive offsets.
       const bool transactional = transactions_->wanted();
-      if (transactional || (exchange.key.empty() && options_.consumers > 1))
+      if (transactional || (exchange.key.empty() && (options_.consumers > 1 || route_.opens_unit)))
         exchange.sequence = std::string(1, '\0') + std::to_string(one.partition);
       if (transactional) give_ticket(exchange, {one.handle});
     }

@@ -119,6 +119,9 @@ namespace drom {
 
 void register_nats_connector(Registry& registry) {
   ComponentInfo info{"nats", nats::endpoint_spec, nats::make_endpoint};
+  info.pipelining = [](std::string_view) {
+    return Pipelining{.ordered_paths = true, .ordered_options = true};
+  };
   info.message_id_headers = {"nats.id"};
   info.stubbed_by_star = true;
   info.attempts = {"nats.deliveryCounter", 1};

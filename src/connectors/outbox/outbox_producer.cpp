@@ -12,7 +12,10 @@
 #include "spi/step_ids.hpp"
 #include "spi/trace_context.hpp"
 #include "sql/dialect/catalog.hpp"
+#include "sql/failed_command.hpp"
 #include "sql/last_statement.hpp"
+#include "sql/queued_writes.hpp"
+#include "sql/table_use.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -57,7 +60,7 @@ Value repeatable_id(const Exchange& exchange, const Scope& scope, const HeaderFi
   return id;
 }
 
-class OutboxProducer final : public Producer {
+class OutboxProducer final : public Producer, public sql::UsesTables {
  public:
   OutboxProducer(const OutboxServices& services, const OutboxOptions& options)
       : database_(services.database),
@@ -83,6 +86,13 @@ class OutboxProducer final : public Producer {
 
   bool takes_batches() const override { return true; }
   std::string data_source() const override { return database_.name(); }
+  sql::TableUse table_use() const override {
+    sql::TableUse out =
+        sql::TableUse::of("INSERT INTO " + options_.table, sql::Syntax::of(database_.dialect()));
+    out.is_own = true;
+    out.has_result = options_.tableless;
+    return out;
+  }
   async<> run(Batch& batch, Scope& scope) override {
     if (!prepared_) {  // the database was unreachable when the route started
       Result<void> opened = co_await open();
@@ -140,12 +150,18 @@ class OutboxProducer final : public Producer {
       Result<sql::Command> command = row(batch[i], scope);
       if (!command) {
         unwritten.fail(batch[i], std::move(command.error()));
+        for (size_t later = i + 1; batch[i].unit && later < end; ++later) batch[later].stop();
         continue;
       }
       commands.push_back(std::move(*command));
       members.push_back(&batch[i]);
     }
     if (members.empty()) co_return;
+    if (const auto queue = attached<sql::QueuedWrites>(*members.front())) {
+      for (sql::Command& command : commands)
+        queue->add(*members.front(), database_, std::move(command), scope);
+      co_return announce(*members.front());
+    }
     if (members.size() == 1 && !options_.tableless &&
         sql::run_with_commit(*members.front(), database_, scope, commands.front()))
       co_return announce(*members.front());
@@ -158,10 +174,7 @@ class OutboxProducer final : public Producer {
       for (size_t i = 0; i < members.size(); ++i) check_written(*members[i], *inserted, i);
       co_return;
     }
-    if (again.empty()) {
-      for (Exchange* exchange : members) exchange->fail(inserted.error());
-      co_return;
-    }
+    if (again.empty()) co_return sql::fail_shared_call(members, std::move(inserted.error()));
     // Insert the rows singly, so that a bad row fails alone.
     for (size_t i = 0; i < members.size(); ++i) {
       if (!refused.admits(*members[i])) continue;

@@ -110,6 +110,10 @@ void register_rabbitmq_connector(Registry& registry) {
                              {OptionSide::target, {"parkQueue"}, {"unroutable=park"}}}});
   registry.add(rabbitmq::broker_bean());
   ComponentInfo info{"rabbitmq", rabbitmq::endpoint_spec, make_rabbitmq};
+  // Each exchange has a connection of its own, and several can be bound to one queue.
+  info.pipelining = [](std::string_view query) {
+    return Pipelining{.ordered_options = query.find("queues=") == query.npos};
+  };
   info.message_id_headers = {"rabbitmq.messageId"};
   info.cure = {.id_option = "messageId", .risky_options = {"concurrentConsumers"}};
   info.aliases = {"spring-rabbitmq"};

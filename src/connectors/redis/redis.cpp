@@ -236,6 +236,7 @@ namespace drom {
 
 void register_redis_connector(Registry& registry) {
   ComponentInfo info{"redis", redis::endpoint_spec, redis::make_endpoint, {"spring-redis"}};
+  info.pipelining = [](std::string_view) { return Pipelining{.ordered_options = true}; };
   info.message_id_headers = {"redis.id"};
   info.attempts = {"redis.deliveryCount", 1};
   registry.add(std::move(info));

@@ -46,7 +46,9 @@ class SqlEndpoint final : public Endpoint,
       : context_(context), services_(services), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
-    return sqlc::make_consumer(services_, options_);
+    SqlServices services = services_;
+    services.route = &RouteGraph::current(context_).downstream;
+    return sqlc::make_consumer(services, options_);
   }
   bool only_reads() const override {
     return !options_.on_consume && !options_.on_consume_failed && !options_.on_batch_complete;
@@ -294,6 +296,8 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
   Result<PollOptions> polling = PollOptions::read(config, context.diagnostics());
   if (!polling) return std::move(polling.error());
   options.polling = std::move(*polling);
+  options.names_schedule = config.given("delay") || config.given("greedy") ||
+                           options.polling.cron || options.polling.repeat_count > 0;
   options.messages_per_poll_max = static_cast<size_t>(config.integer("maxMessagesPerPoll"));
   options.use_iterator = config.flag("useIterator");
   options.route_empty = config.flag("routeEmptyResultSet");

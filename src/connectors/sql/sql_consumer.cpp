@@ -23,6 +23,8 @@ namespace {
 int64_t id_of(const Value& row) { return message_number(row.to_text()); }
 
 constexpr size_t kLargePollBytes = 64 << 20;
+constexpr size_t kRowsTogetherMax = 10'000;
+constexpr size_t kBytesTogetherMax = 8 << 20;
 
 // Ends a plain SELECT with a limit. Any other statement stays as it is, because the limit could be a
 // syntax error there, or change what it does.
@@ -73,16 +75,23 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
         repeats_(repeats ? std::move(repeats) : std::make_shared<RepeatWatch>()) {}
 
   DueWork due_work() const override { return repeats_->due_work().with(failures_.due_work()); }
-  // One at a time: onConsume of a row comes before the next row starts, and may end the batch.
-  ConsumerTraits traits() const override { return {.overtakes = true, .reports_reads = true}; }
+  // One at a time, unless the route asks for batches: onConsume of a row comes before the next row
+  // starts, and may end the poll.
+  ConsumerTraits traits() const override {
+    const bool several = options_.use_iterator && !options_.break_batch;
+    return {
+        .together_max = several ? kRowsTogetherMax : 1, .overtakes = true, .reports_reads = true};
+  }
 
   // The first column is usually the key.
   std::string name_of(const Exchange& exchange) const override {
-    if (exchange.delivery == 0 || !current_.is_object() || current_.as_object()->empty()) return {};
-    const auto& [column, value] = *current_.as_object()->begin();
+    if (exchange.delivery == 0) return {};
+    const Value& row = row_of(exchange);
+    if (!row.is_object() || row.as_object()->empty()) return {};
+    const auto& [column, value] = *row.as_object()->begin();
     const std::string first = value.to_int() ? column + "=" + value.to_text() + " and " : "";
     return "the row with " + first + "the checksum " +
-           std::to_string(static_cast<uint32_t>(id_of(current_)));
+           std::to_string(static_cast<uint32_t>(id_of(row)));
   }
   bool gives_up() const override { return options_.on_consume_failed.has_value(); }
 
@@ -91,29 +100,46 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     co_return Result<void>();
   }
 
-  async<Result<Batch>> poll(size_t) override {
+  async<Result<Batch>> poll(size_t max) override {
+    // Kafka's transactions also ask for many, but the route has not chosen that.
+    if (!s_.route || !s_.route->opens_unit) max = 1;
     Batch batch;
     if (rows_.empty()) {
-      const bool due = co_await schedule_.wait(failures_.paused_until());
+      bool due = !schedule_.stopped();
+      if (max == 1 || !has_backlog()) due = co_await schedule_.wait(failures_.paused_until());
       if (!due) co_return batch;
+      marked_ = 0;
       Result<void> queried = co_await query();
       if (!queried) co_return schedule_.failed(std::move(queried.error()));
       if (rows_.empty()) co_return schedule_.nothing();  // also signals that the query works
     }
     if (schedule_.stopped()) co_return batch;
-    Result<Value> row = message(rows_.front());
-    if (!row) {
-      drop_rows();
-      co_return schedule_.failed(std::move(row.error()));
+    in_flight_.clear();
+    for (size_t bytes = 0; !rows_.empty() && batch.size() < max && bytes < kBytesTogetherMax;) {
+      Result<Value> row = message(rows_.front());
+      if (!row && !batch.empty()) break;
+      if (!row) {
+        drop_rows();
+        co_return schedule_.failed(std::move(row.error()));
+      }
+      if (max > 1 && row->is_object())
+        for (const auto& [name, value] : *row->as_object()) bytes += value.raw().size();
+      batch.push_back(next(std::move(*row)));
     }
-    batch.push_back(next(std::move(*row)));
     co_return batch;
   }
 
   async<Result<void>> settle(std::vector<Receipt> receipts) override {
     Result<void> out;
-    for (Receipt& receipt : receipts) {
+    for (size_t i = 0, tried = 0; i < receipts.size(); ++i) {
+      Receipt& receipt = receipts[i];
       if (receipt.exchange.delivery == 0) co_return out;  // made by the schedule
+      if (i >= tried && receipts.size() > 1) {
+        const size_t count = co_await mark_together(std::span(receipts).subspan(i));
+        tried = i + count;
+      }
+      current_ = row_of(receipt.exchange);
+      is_last_ = rows_.empty() && &row_of(receipt.exchange) == &in_flight_.back();
       Result<void> consumed = co_await consume(receipt);
       if (!consumed && out.ok()) out = std::move(consumed);
       if (!out && options_.break_batch) {
@@ -126,7 +152,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
       drop_rows();
       rows_left_ = true;
     }
-    if (rows_.empty() && options_.on_batch_complete && !schedule_.stopped() && !rows_left_) {
+    if (is_last_ && options_.on_batch_complete && !schedule_.stopped() && !rows_left_) {
       const Value nothing;
       const Exchange empty;
       Result<int64_t> done = co_await execute(*options_.on_batch_complete, nothing, empty);
@@ -145,6 +171,45 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   }
 
  private:
+  // A poller has one row, under a number of its own.
+  const Value& row_of(const Exchange& exchange) const {
+    return in_flight_.at(in_flight_.size() == 1 ? 0 : exchange.delivery - 1);
+  }
+
+  // The last poll was full, and all of it has left the query.
+  bool has_backlog() const {
+    return !options_.names_schedule && marked_ > 0 && marked_ == total_ && !repeats_->repeats() &&
+           (total_ == options_.messages_per_poll_max || is_limited_to(options_.query, found_));
+  }
+
+  // Runs onConsume in one transaction for the rows at the front that are done, and returns their number.
+  // If that fails, each is marked alone, and so gets its own error.
+  async<size_t> mark_together(std::span<const Receipt> receipts) {
+    if (!options_.on_consume || !sql::is_one_of(sql::leading_word(options_.on_consume->fixed),
+                                                "update delete insert merge with"))
+      co_return receipts.size();
+    std::vector<sql::Command> commands;
+    for (const Receipt& receipt : receipts) {
+      if (receipt.outcome != Outcome::done) break;
+      Result<sql::Command> command =
+          bind(*options_.on_consume, row_of(receipt.exchange), receipt.exchange);
+      if (!command) break;
+      commands.push_back(std::move(*command));
+    }
+    const size_t count = commands.size();
+    if (count < 2) co_return count;
+    for (const sql::Command& command : commands) shared_marks_.push_back({command.params});
+    const Result<std::vector<sql::Rows>> all =
+        co_await s_.database.execute_all(std::move(commands));
+    for (size_t i = 0; i < count; ++i)
+      shared_marks_[i].affected = all ? Result<int64_t>((*all)[i].affected) : all.error();
+    // A commit that got no answer can have happened.
+    if (!all && all.error().kind != ErrorKind::not_connected &&
+        all.error().kind != ErrorKind::timeout)
+      shared_marks_.clear();
+    co_return count;
+  }
+
   async<Result<void>> query() {
     const Value nothing;
     const Exchange empty;
@@ -228,13 +293,13 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   }
 
   Exchange next(Value row) {
-    current_ = std::move(row);
+    in_flight_.push_back(row);
     rows_.pop_front();
     if (rows_.empty()) drop_rows();
     Exchange exchange;
-    exchange.message.body = current_;
-    exchange.delivery = 1;
-    if (options_.use_iterator) PolledRow::mark(exchange, current_);
+    exchange.message.body = std::move(row);
+    exchange.delivery = in_flight_.size();
+    if (options_.use_iterator) PolledRow::mark(exchange, in_flight_.back());
     exchange.properties.set("CamelBatchIndex", static_cast<int64_t>(index_++));
     exchange.properties.set("CamelBatchSize", static_cast<int64_t>(total_));
     exchange.properties.set("CamelBatchComplete", rows_.empty());
@@ -255,6 +320,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     if (marks) out = co_await mark_all(*text, receipt.exchange);
     if (out && (marks || (done && options_.on_batch_complete))) out = check_repeats(done);
     out ? failures_.unstuck(id) : failures_.stuck(id_of(current_), began, out.error());
+    if (marks && out && !missed_) ++marked_;
     if (done || (marks && out)) {
       failures_.forget(id);
     } else if (!options_.on_consume || (spared && text)) {
@@ -264,9 +330,9 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   }
 
   Result<void> check_repeats(bool done) {
-    if (!missed_ && !rows_.empty()) return {};
+    if (!missed_ && !is_last_) return {};
     const RepeatWatch::Marked row{id_of(current_), missed_};
-    if (rows_.empty()) {
+    if (is_last_) {
       // Whether rows lie behind the query's own limit is unknown, so that needs a second sign.
       const bool hides =
           found_more_ || ((missed_ || !done) && is_limited_to(options_.query, found_));
@@ -308,20 +374,35 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     co_return Result<void>();
   }
 
-  async<Result<int64_t>> execute(const SqlText& text, const Value& row, const Exchange& exchange) {
+  Result<sql::Command> bind(const SqlText& text, const Value& row, const Exchange& exchange) const {
     const EvalScope scope{s_.env, {}, {}};
     if (Result<void> allowed = check_row_fields(text, row, exchange, scope); !allowed)
-      co_return std::move(allowed.error());
-    const SqlInput input{row, exchange, scope, options_.separator};
-    Result<sql::Command> command = bind_sql(text, input);
-    if (!command) co_return std::move(command.error());
-    List params = command->params;
-    Result<sql::Rows> rows = co_await s_.database.run(std::move(*command));
-    if (!rows) co_return std::move(rows.error());
-    if (rows->affected == 0 && !missed_ && options_.expected_update_count < 0 &&
+      return std::move(allowed.error());
+    return bind_sql(text, {row, exchange, scope, options_.separator});
+  }
+
+  struct Executed {
+    List params;
+    Result<int64_t> affected = 0;
+  };
+
+  async<Result<int64_t>> execute(const SqlText& text, const Value& row, const Exchange& exchange) {
+    Executed done;
+    if (shared_marks_.empty()) {
+      Result<sql::Command> command = bind(text, row, exchange);
+      if (!command) co_return std::move(command.error());
+      done.params = command->params;
+      Result<sql::Rows> rows = co_await s_.database.run(std::move(*command));
+      if (!rows) co_return std::move(rows.error());
+      done.affected = rows->affected;
+    } else {
+      done = std::move(shared_marks_.front());
+      shared_marks_.pop_front();
+    }
+    if (done.affected && *done.affected == 0 && !missed_ && options_.expected_update_count < 0 &&
         counts_marked_rows(text))
-      missed_ = id_of(Value(std::move(params)));
-    co_return rows->affected;
+      missed_ = id_of(Value(std::move(done.params)));
+    co_return std::move(done.affected);
   }
 
   SqlServices s_;
@@ -332,12 +413,16 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   sql::Rows result_;         // of the last poll, with useIterator
   Value list_;               // the same, without it
   std::deque<size_t> rows_;  // numbers of the rows that are not yet passed to the route
-  Value current_;            // the row in flight
+  List in_flight_;
+  std::deque<Executed> shared_marks_;  // for the next rows to be settled
+  Value current_;                      // the row that is being settled
+  bool is_last_ = false;               // of its poll
+  size_t marked_ = 0;                  // rows of this poll
   size_t index_ = 0;
   size_t total_ = 0;
   size_t found_ = 0;               // by the last query
   bool found_more_ = false;        // than maxMessagesPerPoll
-  std::optional<int64_t> missed_;  // see RepeatWatch::Marked; of the row in flight
+  std::optional<int64_t> missed_;  // see RepeatWatch::Marked; of the current row
   bool warned_of_size_ = false;
   bool rows_left_ = false;  // of this poll; onConsumeBatchComplete could remove them
 };

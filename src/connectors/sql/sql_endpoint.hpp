@@ -11,6 +11,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/endpoint.hpp"
 #include "spi/poll_schedule.hpp"
+#include "spi/route_graph.hpp"
 
 namespace drom::sqlc {
 
@@ -33,6 +34,7 @@ struct SqlOptions {
   size_t rows_max = 0;  // further rows are dropped; 0: no limit
   // Consumer.
   PollOptions polling;
+  bool names_schedule = false;  // the route has chosen the time between polls
   size_t messages_per_poll_max = 0;
   bool use_iterator = true;
   bool route_empty = false;
@@ -46,6 +48,7 @@ struct SqlOptions {
 struct SqlServices : Shard {
   sql::Database& database;
   const CallSites* sites = nullptr;
+  const Downstream* route = nullptr;  // of a consumer
 };
 
 std::unique_ptr<Endpoint> make_endpoint(BuildContext& context, sql::Database& database,

@@ -4,14 +4,17 @@
 #include "connectors/sql/sql_guesses.hpp"
 #include "spi/attachments/tenant.hpp"
 #include "spi/capabilities.hpp"
+#include "sql/failed_command.hpp"
 #include "sql/last_statement.hpp"
+#include "sql/queued_writes.hpp"
 #include "sql/route_call.hpp"
 #include "sql/schemas.hpp"
+#include "sql/table_use.hpp"
 
 namespace drom::sqlc {
 namespace {
 
-class SqlProducer final : public Producer, public HasSendTraits {
+class SqlProducer final : public Producer, public HasSendTraits, public sql::UsesTables {
  public:
   SqlProducer(const SqlServices& services, const SqlOptions& options)
       : database_(services.database), sites_(services.sites), options_(options) {}
@@ -20,22 +23,38 @@ class SqlProducer final : public Producer, public HasSendTraits {
   SendTraits send_traits() const override { return {.one_by_one = true}; }
   bool only_reads() const override { return sql::only_reads(options_.query.fixed); }
   std::string data_source() const override { return database_.name(); }
+  sql::TableUse table_use() const override {
+    sql::TableUse out =
+        sql::TableUse::of(options_.query.fixed, sql::Syntax::of(database_.dialect()));
+    out.has_result |= options_.needs_row || options_.batch;
+    return out;
+  }
   async<> run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
     const auto in_one_schema = [&](const Exchange& one) {
       return schema_of(one) == schema_of(batch.front());
     };
-    if (shares_a_unit(batch) && !options_.batch && std::ranges::all_of(batch, in_one_schema))
+    const bool shared = shares_a_unit(batch);
+    if (shared && !attached<sql::QueuedWrites>(batch.front()) && !options_.batch &&
+        std::ranges::all_of(batch, in_one_schema))
       co_return co_await run_together(batch, eval);
+    bool behind_failure = false;
     for (Exchange& exchange : batch) {
-      if (options_.batch)
+      if (behind_failure)
+        exchange.stop();
+      else if (options_.batch)
         co_await run_list(exchange, eval);
       else
         co_await run_one(exchange, scope);
+      behind_failure |= shared && exchange.failed();
     }
   }
 
  private:
+  std::string_view count_header() const {
+    return options_.jdbc ? "CamelJdbcUpdateCount" : "CamelSqlUpdateCount";
+  }
+
   // Empty: that of the data source.
   std::string schema_of(const Exchange& exchange) const {
     const OwnTenantPtr tenant = tenant_of(exchange);
@@ -61,22 +80,23 @@ class SqlProducer final : public Producer, public HasSendTraits {
   async<> run_together(Batch& batch, const EvalScope& eval) {
     std::vector<sql::Command> commands;
     commands.reserve(batch.size());
+    std::vector<Exchange*> members;
+    members.reserve(batch.size());
     for (Exchange& exchange : batch) {
-      const SqlInput input = input_of(exchange, eval);
-      Result<sql::Command> command = bind_sql(options_.query, input);
+      Result<sql::Command> command = bind_sql(options_.query, input_of(exchange, eval));
       if (!command) {
+        for (Exchange& later : std::span(batch).subspan(members.size())) later.stop();
         exchange.fail(std::move(command.error()));
-        co_return;
+        break;
       }
       commands.push_back(std::move(*command));
+      members.push_back(&exchange);
     }
+    if (members.empty()) co_return;
     Result<std::vector<sql::Rows>> results =
         co_await execute_all(batch.front(), std::move(commands));
-    if (!results) {
-      for (Exchange& exchange : batch) exchange.fail(results.error());
-      co_return;
-    }
-    for (size_t i = 0; i < batch.size(); ++i) take(batch[i], std::move((*results)[i]), eval);
+    if (!results) co_return sql::fail_shared_call(members, std::move(results.error()));
+    for (size_t i = 0; i < members.size(); ++i) take(batch[i], std::move((*results)[i]), eval);
   }
 
   async<> run_one(Exchange& exchange, const Scope& scope) {
@@ -87,6 +107,8 @@ class SqlProducer final : public Producer, public HasSendTraits {
       exchange.fail(std::move(command.error()));
       co_return;
     }
+    if (const auto queue = attached<sql::QueuedWrites>(exchange))
+      co_return queue->add(exchange, database_, std::move(*command), scope, count_header());
     if (!schema_of(exchange).empty()) {
       std::vector<sql::Command> one(1, *command);
       Result<std::vector<sql::Rows>> rows = co_await execute_all(exchange, std::move(one));
@@ -113,8 +135,7 @@ class SqlProducer final : public Producer, public HasSendTraits {
       return;
     }
     if (rows.columns.empty()) {
-      exchange.message.headers.set(options_.jdbc ? "CamelJdbcUpdateCount" : "CamelSqlUpdateCount",
-                                   rows.affected);
+      exchange.message.headers.set(count_header(), rows.affected);
       return;  // the body stays: an update has no result
     }
     if (options_.rows_max > 0 && rows.rows.size() > options_.rows_max)

@@ -6,14 +6,22 @@
 #include "base/text.hpp"
 #include "config/secrets.hpp"
 #include "eip/send/java_options.hpp"
+#include "eip/send/target_runs.hpp"
 #include "expr/guess.hpp"
 #include "model/header_nature.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
+#include "rt/gate.hpp"
+#include "spi/attachments/batched.hpp"
+#include "spi/attachments/late_send.hpp"
+#include "spi/background_work.hpp"
+#include "spi/only_send.hpp"
 #include "spi/placement.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
+#include "spi/test_doubles.hpp"
 #include "spi/trace/trail.hpp"
+#include "sql/batch_block.hpp"
 
 namespace drom {
 namespace {
@@ -33,6 +41,25 @@ void keep_at_home(const UriTemplate::Notes::Secret& secret, Headers& headers) {
   });
 }
 
+// How the sends of a computed URI can overlap.
+enum class Overlap : uint8_t { none, in_order, by_target };
+
+// For a target that cannot take several messages after all: it gets as many as the source allows.
+class SendsInTurn final : public ForwardingProducer {
+ public:
+  SendsInTurn(ProducerLease inner, std::shared_ptr<Gate> permits, const SendOptions& options)
+      : ForwardingProducer(std::move(inner)), permits_(std::move(permits)), options_(options) {}
+
+  async<> run(Batch& batch, Scope& scope) override {
+    const Gate::Permit permit = co_await permits_->acquire();
+    for (Exchange& exchange : batch) co_await send(exchange, *inner_, options_, scope, inner_);
+  }
+
+ private:
+  std::shared_ptr<Gate> permits_;
+  const SendOptions& options_;
+};
+
 class DynamicSend final : public AsyncProcessor {
  public:
   struct Options {
@@ -41,16 +68,94 @@ class DynamicSend final : public AsyncProcessor {
     bool ignore_invalid = false;
     SendOptions send;
     bool warns_of_slash = false;
+    Overlap overlap = Overlap::none;
+    bool in_batch_block = false;
   };
-  DynamicSend(Options options, std::shared_ptr<ProducerCache> producers, const SendMeter& meter)
-      : options_(std::move(options)), producers_(std::move(producers)), meter_(meter) {}
+  DynamicSend(Options options, std::shared_ptr<ProducerCache> producers, BuildContext& context)
+      : options_(std::move(options)),
+        producers_(std::move(producers)),
+        meter_(SendMeter::of(context, options_.uri.text())),
+        route_(RouteGraph::current(context)),
+        only_send_(OnlySend::of(context, route_.id)),
+        tasks_(BackgroundWork::of(context).tasks),
+        turns_(std::make_shared<Gate>(context.clock())) {}
+
+  bool pipelines() const override { return options_.overlap != Overlap::none; }
+  bool takes_batches() const override { return options_.in_batch_block; }
 
   async<> run(Batch& batch, Scope& scope) override {
-    for (Exchange& exchange : batch) co_await send_one(exchange, scope);
+    if (!pipelines() || route_.concurrency == 0) return send_each(batch, scope);
+    return is_late(batch.front()) ? TargetRuns::resume(batch) : send_at_once(batch, scope);
   }
 
  private:
-  async<> send_one(Exchange& exchange, Scope& scope) {
+  struct Run {
+    std::string uri;
+    std::vector<size_t> positions = {};
+  };
+
+  async<> send_each(Batch& batch, Scope& scope) {
+    for (Exchange& exchange : batch) {
+      const std::optional<std::string> uri = uri_for(exchange, scope);
+      if (!uri) continue;
+      const Result<ProducerLease> producer = co_await producers_->get(*uri);
+      if (!addresses(exchange, *uri, producer)) continue;
+      const ProducerLease timed = std::make_shared<TimedProducer>(*producer, meter_);
+      if (options_.in_batch_block && exchange.unit && exchange.unit->batch_max > 1 &&
+          !may_wait(*timed, options_.send)) {
+        exchange.fail(Error(
+            ErrorKind::config, "this send does not wait for the commit, so a batch could repeat it",
+            "remove `batch` from the block, or `transacted=false` from the endpoint"));
+        continue;
+      }
+      co_await send(exchange, *timed, options_.send, scope, timed);
+    }
+  }
+
+  std::vector<Run> runs_of(Batch& batch, const Scope& scope) {
+    std::vector<Run> out;
+    std::unordered_map<std::string, size_t> known;
+    for (size_t i = 0; i < batch.size(); ++i) {
+      std::optional<std::string> uri = uri_for(batch[i], scope);
+      if (!uri) continue;
+      size_t at = out.size();
+      if (!out.empty() && out.back().uri == *uri)
+        --at;
+      else if (options_.overlap == Overlap::by_target)
+        at = known.try_emplace(*uri, at).first->second;
+      if (at == out.size()) out.push_back({std::move(*uri)});
+      out[at].positions.push_back(i);
+    }
+    return out;
+  }
+
+  async<> send_at_once(Batch& batch, Scope& scope) {
+    const auto all = std::make_shared<TargetRuns>(batch, scope);
+    const std::vector<Run> runs = runs_of(batch, scope);
+    // A later batch must not overtake this one while it opens a target.
+    Gate::Permit turn = co_await turns_->acquire();
+    for (const Run& run : runs) {
+      const Result<ProducerLease> producer = co_await producers_->get(run.uri);
+      for (const size_t at : run.positions) addresses(batch[at], run.uri, producer);
+      if (!producer) continue;
+      if (!std::exchange(has_sent_, true))
+        only_send_.takes_message_ids = takes_message_ids(**producer);
+      ProducerLease timed = std::make_shared<TimedProducer>(*producer, meter_);
+      if (timed->pipelines() && !timed->takes_batches()) {
+        if (options_.overlap == Overlap::in_order) attach(batch[run.positions.front()], in_order_);
+        all->start(std::move(timed), run.positions, batch, tasks_);
+        continue;
+      }
+      if (!permits_) permits_ = std::make_shared<Gate>(scope.clock, route_.concurrency);
+      const auto single = std::make_shared<SendsInTurn>(std::move(timed), permits_, options_.send);
+      for (const size_t at : run.positions) all->start(single, {at}, batch, tasks_);
+    }
+    turn.release();
+    co_await all->finish(batch);
+  }
+
+  // Empty if the exchange has failed.
+  std::optional<std::string> uri_for(Exchange& exchange, const Scope& scope) {
     UriTemplate::Notes notes;
     Result<std::string> uri = options_.uri.fill(exchange, scope.eval(), &notes);
     if (notes.split && uri.ok() && options_.warns_of_slash) {
@@ -63,22 +168,25 @@ class DynamicSend final : public AsyncProcessor {
     if (uri.ok() && !options_.allowed.empty()) uri = checked(std::move(*uri));
     if (!uri) {
       exchange.fail(std::move(uri.error()));
-      co_return;
+      return std::nullopt;
     }
-    Result<ProducerLease> producer = co_await producers_->get(*uri);
-    if (!producer) {
-      if (!options_.ignore_invalid) exchange.fail(std::move(producer.error()));
-      co_return;
-    }
-    note_target(exchange, *uri);
     for (const UriTemplate::Notes::Secret& secret : notes.secrets) {
       if (secret.value.empty())
         warn_of_empty(secret.option, *uri, scope);
       else
         keep_at_home(secret, exchange.message.headers);
     }
-    const ProducerLease timed = std::make_shared<TimedProducer>(std::move(*producer), meter_);
-    co_await send(exchange, *timed, options_.send, scope, timed);
+    return std::move(*uri);
+  }
+
+  // False if the exchange is not sent, because its target is invalid.
+  bool addresses(Exchange& exchange, const std::string& uri,
+                 const Result<ProducerLease>& producer) const {
+    if (producer)
+      note_target(exchange, uri);
+    else if (!options_.ignore_invalid)
+      exchange.fail(producer.error());
+    return producer.ok();
   }
 
   void warn_of_empty(std::string_view option, const std::string& uri, const Scope& scope) {
@@ -101,8 +209,26 @@ class DynamicSend final : public AsyncProcessor {
   Options options_;
   std::shared_ptr<ProducerCache> producers_;
   SendMeter meter_;  // keyed by the template: computed URIs are unbounded
+  const RouteGraph::Route& route_;
+  OnlySend& only_send_;
+  bool has_sent_ = false;
+  TaskGroup& tasks_;
+  std::shared_ptr<Gate> turns_, permits_;
+  std::shared_ptr<InCallOrder> in_order_ = std::make_shared<InCallOrder>();
   std::set<std::string> told_;
 };
+
+Overlap overlap_of(const UriTemplate& uri, const StepSpec& spec, const Config& config,
+                   BuildContext& context) {
+  const ComponentInfo* const component = context.registry().component(uri.scheme());
+  if (!component || !component->pipelining || TestDoubles::of(context)) return Overlap::none;
+  const std::string query = ascii_lower(written_query(config.text("uri"), spec.parameters));
+  if (query.find("resilience=") != std::string::npos) return Overlap::none;
+  const Pipelining can = component->pipelining(query);
+  if (query.find("${") == std::string::npos && can.separate_paths) return Overlap::by_target;
+  const bool paths = !uri.fills_path() || can.ordered_paths || can.separate_paths;
+  return paths && can.ordered_options ? Overlap::in_order : Overlap::none;
+}
 
 // `file:?directoryName=${...}`: the guards of a path do not see an option.
 bool check_path(const UriTemplate& uri, const Location& where, BuildContext& context) {
@@ -221,14 +347,18 @@ Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions s
   const SendWay chosen{.chooses_server = uri->chooses_server(), .chooses_url = uri->fills_path()};
   DynamicSend::Options options{std::move(*uri), config.list("allowedSchemes"),
                                config.flag("ignoreInvalidEndpoint"), std::move(send), !decided};
+  if (options.send.plain() && !context.in_unit() && RouteGraph::current(context).position.last)
+    options.overlap = overlap_of(options.uri, spec, config, context);
+  const ComponentInfo* const component = context.registry().component(options.uri.scheme());
+  options.in_batch_block = sql::BatchBlock::of(context).size > 1 && component &&
+                           component->pipelining && options.send.pattern != ExchangePattern::in_out;
   auto producers =
       std::make_shared<ProducerCache>(context, UriAuthor::message, cache_size_of(config), chosen);
   RouteGraph::Call* const call = RouteGraph::last_call(context);
   if (call && !has_computed_uri(spec, config))
     call->source = called_source(config.text("uri"), spec.parameters, context.registry());
   context.on_stop(spec.name, [producers] { return producers->close(); });
-  const SendMeter meter = SendMeter::of(context, options.uri.text());
-  return Step(std::make_unique<DynamicSend>(std::move(options), std::move(producers), meter));
+  return Step(std::make_unique<DynamicSend>(std::move(options), std::move(producers), context));
 }
 
 }  // namespace drom

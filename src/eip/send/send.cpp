@@ -2,14 +2,13 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
+#include "eip/send/deferred_send.hpp"
 #include "expr/variables.hpp"
-#include "model/attachment.hpp"
 #include "model/header_nature.hpp"
 #include "spi/attachments/caller.hpp"
 #include "spi/call_id.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/delivery_semantics.hpp"
-#include "spi/destinations.hpp"
 #include "spi/load/final_unit.hpp"
 #include "spi/load/send_targets.hpp"
 #include "spi/route_graph.hpp"
@@ -18,49 +17,6 @@
 
 namespace drom {
 namespace {
-
-// A send that waits for the commit. Owns its copy of the message; the producer, unless it is
-// leased, and everything that the scope refers to live as long as the route runs.
-class DeferredSend final : public DeferredAction {
- public:
-  DeferredSend(Exchange exchange, Producer& producer, const Scope& scope, std::string target,
-               ProducerLease lease)
-      : producer_(producer), lease_(std::move(lease)), scope_(scope), target_(std::move(target)) {
-    exchange.unit = nullptr;
-    detach<Destinations>(exchange);               // the commit stands, so the send must be tried
-    exchange.pattern = ExchangePattern::in_only;  // the route no longer waits for a reply
-    scope_.errors = nullptr;
-    batch_.push_back(std::move(exchange));
-  }
-  async<Result<void>> run() override {
-    co_await producer_.run(batch_, scope_);
-    Exchange& exchange = batch_.front();
-    if (!exchange.failed()) co_return Result<void>();
-    Error error = std::move(*exchange.error);
-    error.what = "a send after the commit failed: " + error.what;
-    if (error.hint.empty())
-      error.hint = "the commit stands; to send at least once, write to an outbox instead";
-    co_return error;
-  }
-  std::optional<KeptSend> take() override {
-    if (target_.empty()) return std::nullopt;
-    // A row holds a list or an object as text, and the relay cannot tell what it was.
-    const auto* const checks = interface_of<ChecksHeaders>(producer_);
-    if (checks && checks->retypes_as_json(batch_.front()))
-      batch_.front().message.headers.set("Content-Type", kTypeOfJson);
-    if (const auto* const form = interface_of<KeptForm>(producer_))
-      form->prepare_to_keep(batch_.front().message);
-    capture_call_ids(batch_.front(), scope_, interface_of<Receiver>(producer_), target_);
-    return KeptSend{std::move(target_), std::move(batch_.front())};
-  }
-
- private:
-  Batch batch_;
-  Producer& producer_;
-  ProducerLease lease_;
-  Scope scope_;
-  std::string target_;
-};
 
 // Takes the place of the target behind its interceptors.
 class Deferral final : public AsyncProcessor {
@@ -180,15 +136,20 @@ void note_written_send(Producer& producer, const Location& where, SendOptions& o
                                      .no_reply = may_wait(producer, options)});
 }
 
+std::string written_query(const std::string& uri, const std::vector<OptionText>& parameters) {
+  std::string query = uri.substr(std::min(uri.find('?'), uri.size()));
+  for (const OptionText& parameter : parameters)
+    query += "&" + parameter.name + "=" + parameter.text;
+  return query;
+}
+
 void note_computed_send(const std::string& uri, const std::vector<OptionText>& parameters,
                         const Location& where, SendOptions& options, BuildContext& context) {
   const Registry& registry = context.registry();
   const ComponentInfo* const component = registry.component_of(uri);
   if (!component || component->stays_in_process())
     RouteGraph::add_call(context, {.kind = RouteGraph::Call::Kind::listed, .joins = true});
-  std::string query = uri.substr(std::min(uri.find('?'), uri.size()));
-  for (const OptionText& parameter : parameters)
-    query += "&" + parameter.name + "=" + parameter.text;
+  const std::string query = written_query(uri, parameters);
   if (!options.variable_receive.empty()) return Deliveries::add_lookup(context, "?" + query);
   std::vector<std::string> names;
   for (size_t at = 0; at < query.size(); at = query.find('&', at + 1))
@@ -244,8 +205,7 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
              !safe) {
     exchange.fail(std::move(safe.error()));
   } else if (later) {
-    exchange.unit->defer(std::make_unique<DeferredSend>(exchange.copy(), producer, scope,
-                                                        options.target, std::move(lease)));
+    defer_send(exchange, producer, scope, options.target, std::move(lease));
     // A deferred request is still a request.
     if (producer.defers_when_in_only()) keep_from_callers(exchange.message.headers);
   } else {

@@ -34,6 +34,8 @@ void note_written_send(Producer& producer, const Location& where, SendOptions& o
                        BuildContext& context);
 void note_computed_send(const std::string& uri, const std::vector<OptionText>& parameters,
                         const Location& where, SendOptions& options, BuildContext& context);
+// The options of both, each behind `?` or `&`.
+std::string written_query(const std::string& uri, const std::vector<OptionText>& parameters);
 
 // True if the batch can go directly to the producer.
 bool needs_nothing(const Batch& batch, const Producer& producer, const SendOptions& options);

@@ -17,6 +17,10 @@ namespace {
 constexpr const char* kNotInHosts = "/?#%@\\:";
 
 void append_escaped(std::string& out, std::string_view value, std::string_view separators) {
+  if (std::ranges::all_of(separators, [&](char c) { return value.find(c) == value.npos; })) {
+    out += value;
+    return;
+  }
   for (const char c : value) {
     if (separators.find(c) == std::string_view::npos)
       out += c;
@@ -27,6 +31,7 @@ void append_escaped(std::string& out, std::string_view value, std::string_view s
 
 // How many segments of the path are "..".
 size_t upward_segments(std::string_view uri) {
+  if (uri.find("..") == std::string_view::npos) return 0;
   uri = uri.substr(0, uri.find('?'));
   uri.remove_prefix(scheme_of(uri).size());
   size_t count = 0;
@@ -196,7 +201,7 @@ std::string UriTemplate::join(std::string address, std::string_view options) con
       (scheme_.empty() || pieces_[std::min<size_t>(1, pieces_.size() - 1)].place == Place::url))
     address.resize(std::min(address.find('#'), address.size()));
   const size_t question = address.find('?');
-  if (whole || question == std::string::npos) return address.append(options);
+  if (whole || question == std::string::npos) return std::move(address.append(options));
   if (url) {
     const std::string query = address.substr(question + 1);
     address.resize(question + 1);
@@ -230,7 +235,9 @@ Result<void> UriTemplate::report_odd_value(const Piece& piece, const Value& valu
 
 Result<std::string> UriTemplate::fill(const Exchange& exchange, const EvalScope& scope,
                                       Notes* notes) const {
+  constexpr size_t kUsualBytes = 120;
   std::string address, options;
+  address.reserve(kUsualBytes);
   bool upward = false;
   for (size_t i = 0; i < pieces_.size(); ++i) {
     const Piece& piece = pieces_[i];

@@ -8,6 +8,7 @@
 #include "spi/attachments/postponed.hpp"
 #include "spi/load/call_sites.hpp"
 #include "spi/step_support.hpp"
+#include "sql/batch_block.hpp"
 
 namespace drom {
 namespace {
@@ -124,7 +125,9 @@ class PlainChoice final : public Processor {
 
 class WaitingChoice final : public AsyncProcessor {
  public:
-  explicit WaitingChoice(Branches branches) : branches_(std::move(branches)) {}
+  WaitingChoice(Branches branches, bool batches)
+      : branches_(std::move(branches)), batches_(batches) {}
+  bool takes_batches() const override { return batches_; }
   bool takes_streams() const override { return !branches_.read_bodies(); }
   async<> run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
@@ -150,6 +153,7 @@ class WaitingChoice final : public AsyncProcessor {
 
  private:
   Branches branches_;
+  bool batches_;
 };
 
 ConfigSpec when_clause() {
@@ -224,10 +228,14 @@ bool add_branch(std::vector<Branch>& branches, ExpressionPtr when, const StepSpe
   return true;
 }
 
-Step choice_of(std::vector<Branch> branches, std::string status_property, bool plain) {
+Step choice_of(std::vector<Branch> branches, std::string status_property, bool plain,
+               BuildContext& context) {
+  // Outside a shared transaction, a message could overtake a failed one of its key in another branch.
+  const bool batches = sql::BatchBlock::of(context).size > 1 &&
+                       std::ranges::all_of(branches, &Pipeline::takes_batches, &Branch::children);
   Branches all(std::move(branches), std::move(status_property));
   if (plain) return Step(std::make_unique<PlainChoice>(std::move(all)));
-  return Step(std::make_unique<WaitingChoice>(std::move(all)));
+  return Step(std::make_unique<WaitingChoice>(std::move(all), batches));
 }
 
 // The branch of a choice with `precondition`; null if there is none.
@@ -286,7 +294,7 @@ Step make_choice(const StepSpec& spec, const Config& options, BuildContext& cont
   alternatives.begin_branch();
   if (otherwise) complete = add_branch(branches, nullptr, *otherwise, context, plain) && complete;
   if (!complete || branches.empty()) return Step();
-  return choice_of(std::move(branches), {}, plain);
+  return choice_of(std::move(branches), {}, plain, context);
 }
 
 Step make_filter(const StepSpec& spec, const Config& config, BuildContext& context) {
@@ -294,7 +302,7 @@ Step make_filter(const StepSpec& spec, const Config& config, BuildContext& conte
   std::vector<Branch> branches;
   bool plain = true;
   if (!add_branch(branches, predicate, spec, context, plain) || !predicate) return Step();
-  return choice_of(std::move(branches), config.text("statusPropertyName"), plain);
+  return choice_of(std::move(branches), config.text("statusPropertyName"), plain, context);
 }
 
 }  // namespace

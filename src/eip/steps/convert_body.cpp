@@ -182,9 +182,12 @@ Step make_convert(const StepSpec& spec, const Config& config, BuildContext& cont
 }  // namespace
 
 void register_convert_body_step(Registry& registry) {
-  registry.add(StepInfo{"convertBodyTo", convert_spec, make_convert, {.copies = true}});
-  registry.add(StepInfo{"convertHeaderTo", header_spec, make_convert, {.copies = true}});
-  registry.add(StepInfo{"convertVariableTo", variable_spec, make_convert, {.copies = true}});
+  registry.add(
+      StepInfo{"convertBodyTo", convert_spec, make_convert, {.copies = true, .never_waits = true}});
+  registry.add(StepInfo{
+      "convertHeaderTo", header_spec, make_convert, {.copies = true, .never_waits = true}});
+  registry.add(StepInfo{
+      "convertVariableTo", variable_spec, make_convert, {.copies = true, .never_waits = true}});
 }
 
 }  // namespace drom

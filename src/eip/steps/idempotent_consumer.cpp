@@ -82,6 +82,8 @@ class IdempotentConsumer final : public AsyncProcessor {
     for (Exchange& exchange : batch) {
       Result<std::string> key = key_of(exchange, scope);
       if (!key) {
+        exchange.unit->mark_rollback_only();  // the others have not passed the steps inside
+        for (Exchange& other : batch) other.stop();
         exchange.fail(std::move(key.error()));
         co_return;
       }

@@ -42,6 +42,7 @@ struct SplitOptions {
   bool streaming = false;
   bool reads_entries = false;  // its steps name `${body.key}` or `${body.value}`
   bool collects = false;       // its result is the list of the parts
+  bool takes_batches = false;
   size_t group = 0;
   std::unique_ptr<Pipeline> children;
 };
@@ -133,6 +134,7 @@ class Split final : public AsyncProcessor {
       : options_(std::move(options)), fan_out_(std::move(fan_out)) {}
 
   bool takes_streams() const override { return options_.streaming; }
+  bool takes_batches() const override { return options_.takes_batches; }
 
   async<> run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
@@ -368,10 +370,24 @@ Step make_split(const StepSpec& spec, const Config& config, BuildContext& contex
   options.streaming = config.flag("streaming");
   options.group = static_cast<size_t>(config.integer("group"));
   std::optional<FanOut> fan_out = FanOut::make(spec, config, FanOut::Parts::pieces, context);
+  const sql::BatchBlock block = sql::BatchBlock::of(context);
+  const size_t first_call = RouteGraph::of(context).next_call();
   options.children = context.build_pipeline(spec.steps);
   if (!options.children || !options.expression || !fan_out ||
       !read_failure_limits(config, fan_out->rules, context.diagnostics()))
     return Step();
+  options.takes_batches = block.size > 1 && options.children->takes_batches() && !fan_out->prepare;
+  PartBatches& batches = fan_out->batches;
+  if (!config.flag("parallelProcessing") && !fan_out->prepare)
+    batches = PartBatches::of(*options.children, spec.steps, fan_out->rules, first_call, context);
+  if (options.children->batch_wanted() > batches.size && context.will_start())
+    context.log().warn(
+        context.route_id(),
+        "`batch` has no effect on the parts of a split with parallelProcessing, onPrepare or other "
+        "steps that wait (make the block the last step of the split, and the only one that waits)");
+  // Each part is a list already.
+  if (options.group > 1 && batches.in_unit)
+    batches.size = std::max<size_t>(batches.size / options.group, 1);
   return Step(std::make_unique<Split>(std::move(options), std::move(*fan_out)));
 }
 

@@ -14,16 +14,23 @@
 
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/rollback_mark.hpp"
+#include "eip/send/deferred_send.hpp"
+#include "eip/steps/transacted/batch_rules.hpp"
 #include "eip/steps/transacted/unit_deadline.hpp"
+#include "machines/batch_cutter.hpp"
 #include "model/error_place.hpp"
 #include "rt/route_units.hpp"
+#include "spi/attachments/batched.hpp"
+#include "spi/attachments/handling.hpp"
 #include "spi/attachments/held_permits.hpp"
 #include "spi/attachments/recall.hpp"
 #include "spi/key_order.hpp"
 #include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/places.hpp"
+#include "sql/batch_block.hpp"
 #include "sql/block_plan.hpp"
+#include "sql/failed_command.hpp"
 
 namespace drom {
 namespace {
@@ -68,14 +75,14 @@ class Transacted final : public AsyncProcessor {
   struct Options {
     Propagation propagation;
     Isolation isolation;
-    size_t batch_max;
+    BatchRules batch;
     bool streams;
   };
   Transacted(Options options, std::unique_ptr<AsyncProcessor> children, sql::BlockPlan plan,
              RouteUnits& units, Probe* probe)
       : propagation_(options.propagation),
         isolation_(options.isolation),
-        batch_max_(options.batch_max),
+        batch_(options.batch),
         streams_(options.streams),
         children_(std::move(children)),
         plan_(std::move(plan)),
@@ -83,37 +90,87 @@ class Transacted final : public AsyncProcessor {
         probe_(probe) {}
 
   bool takes_streams() const override { return streams_; }
-  bool takes_batches() const override { return batch_max_ > 1; }
+  bool takes_batches() const override { return batch_.size > 1; }
+  size_t batch_wanted() const override { return batch_.size; }
 
   async<> run(Batch& batch, Scope& scope) override {
-    Keys undone;
-    const bool alone = batch_max_ == 1 || batch.size() == 1 || batch.front().unit;
-    if (alone) co_return co_await run_each(batch, undone, scope);
-    for (size_t first = 0; first < batch.size(); first += batch_max_) {
-      const auto from = batch.begin() + static_cast<ptrdiff_t>(first);
-      const auto to =
-          batch.begin() + static_cast<ptrdiff_t>(std::min(batch.size(), first + batch_max_));
-      Batch part(std::make_move_iterator(from), std::make_move_iterator(to));
-      co_await run_together(part, undone, scope);
-      std::ranges::move(part, from);
+    if (batch_.size == 1 || batch.size() == 1 || batch.front().unit) {
+      for (Exchange& exchange : batch) co_await run_alone(exchange, scope);
+    } else if (const auto parts = attached<PartsOfSplit>(batch.front())) {
+      parts->suspect = co_await run_together(batch, scope);
+      if (parts->suspect) std::ranges::for_each(batch, &Exchange::stop);
+    } else {
+      co_await run_in_batches(batch, scope);
     }
   }
 
  private:
-  using Keys = std::set<std::string>;  // of messages that failed: their later ones must wait
-
-  // Runs the batch in one transaction. If an exchange fails, reruns each in its own, so that a bad
-  // message fails alone.
-  async<> run_together(Batch& batch, Keys& undone, Scope& scope) {
-    Batch again;
-    for (const Exchange& exchange : batch) again.push_back(exchange.copy());
-    if (undone.empty()) {
-      const bool done = co_await commit_together(batch, scope);
-      if (done) co_return;
-      report_rollback(batch, scope);
+  // A bad message ends up in a transaction of its own, and so fails alone.
+  async<> run_in_batches(std::span<Exchange> rest, Scope& scope) {
+    BatchCutter cutter(batch_.size);
+    std::set<std::string> undone;  // keys of messages that failed: their later ones must wait
+    while (!rest.empty()) {
+      const std::span<Exchange> some = rest.first(batch_.count(rest, cutter.next(), undone));
+      if (undone.contains(some.front().ordered_by())) {
+        some.front().fail(behind_failure());
+      } else if (some.size() == 1) {
+        const bool well = co_await run_with_handler(some.front(), scope);
+        cutter.ended(1, well);
+      } else {
+        const std::optional<size_t> suspect = co_await run_together(some, scope);
+        if (suspect) {
+          cutter.rolled_back(*suspect);
+          continue;
+        }
+        cutter.ended(some.size(), true);
+      }
+      for (const Exchange& one : some)
+        if (one.failed() && !one.ordered_by().empty()) undone.insert(one.ordered_by());
+      rest = rest.subspan(some.size());
     }
-    batch = std::move(again);
-    co_await run_each(batch, undone, scope);
+  }
+
+  // The error policy would see the failure only after the whole batch, whose later messages would then
+  // overtake a redelivery. False if the first attempt has failed.
+  async<bool> run_with_handler(Exchange& exchange, Scope& scope) {
+    struct Again final : AsyncProcessor {
+      explicit Again(Transacted& own) : block(own) {}
+      bool takes_streams() const override { return block.takes_streams(); }
+      async<> run(Batch& batch, Scope& inner) override { return block.run(batch, inner); }
+      Transacted& block;
+    };
+    const Exchange before = exchange.copy();
+    co_await run_alone(exchange, scope);
+    if (!exchange.failed()) co_return true;
+    if (!scope.errors || exchange.error_exhausted || Handling::is_left_to_caller(exchange))
+      co_return false;
+    if (!again_.waiting) {
+      again_ = Step(std::make_unique<Again>(*this));
+      again_.id = scope.step;
+      again_.probe = probe_;
+    }
+    place_error(exchange, scope.route, again_.id, ErrorAuthor::engine);
+    co_await scope.errors->handle(exchange, scope.errors->redelivers() ? &before : nullptr, again_,
+                                  scope);
+    co_return false;
+  }
+
+  // One transaction for all. If it rolls back, they are unchanged, and the result names a suspect.
+  async<std::optional<size_t>> run_together(std::span<Exchange> members, Scope& scope) {
+    Batch batch;
+    batch.reserve(members.size());
+    for (const Exchange& exchange : members) batch.push_back(exchange.copy());
+    for (size_t i = 0; batch_.sends && i < batch.size(); ++i)
+      attach(batch[i], std::make_shared<BatchMember>(BatchMember{i}));
+    const bool done = co_await commit_together(batch, scope);
+    if (done) {
+      if (batch_.sends) std::ranges::for_each(batch, detach<BatchMember>);
+      std::ranges::move(batch, members.begin());
+      co_return std::nullopt;
+    }
+    const size_t suspect = sql::first_at_fault(batch);
+    report_rollback(batch, scope);
+    co_return suspect < batch.size() ? suspect : 0;
   }
 
   // The span of the step goes on with the next attempt, so the shared one gets a span of its own.
@@ -127,6 +184,7 @@ class Transacted final : public AsyncProcessor {
     UnitPlan plan{.only_sql = plan_.for_unit(batch.front()).only_sql};
     UnitOfWork unit;
     unit.isolation = isolation_;
+    unit.batch_max = batch_.size;
     const InUnit guard(batch, unit);
     const RouteUnits::Entry entry(units_, batch.front(), plan);
     Scope inner = scope;
@@ -139,23 +197,14 @@ class Transacted final : public AsyncProcessor {
       co_return false;
     }
     Result<void> committed = co_await unit.commit();
-    if (committed) co_return true;
+    if (committed) {
+      co_await send_deferred(unit, batch);
+      co_return true;
+    }
     if (!can_be_committed(unit, committed.error())) co_return false;
     // The rows are or can be committed, so leave the retry to the source and the inbox.
     for (Exchange& exchange : batch) exchange.fail(committed.error());
     co_return true;
-  }
-
-  async<> run_each(Batch& batch, Keys& undone, Scope& scope) {
-    for (Exchange& exchange : batch) {
-      const std::string order = exchange.ordered_by();
-      if (!order.empty() && undone.contains(order)) {
-        exchange.fail(behind_failure());
-        continue;
-      }
-      co_await run_alone(exchange, scope);
-      if (batch_max_ > 1 && exchange.failed() && !order.empty()) undone.insert(order);
-    }
   }
 
   async<> run_alone(Exchange& exchange, Scope& scope) {
@@ -196,6 +245,7 @@ class Transacted final : public AsyncProcessor {
     UnitPlan plan = plan_.for_unit(exchange);
     UnitOfWork unit;
     unit.isolation = isolation_;
+    unit.batch_max = batch_.size;
     const OnExchange guard(exchange, &unit);
     const RouteUnits::Entry entry(units_, exchange, plan);
     Scope inner = scope;
@@ -212,6 +262,7 @@ class Transacted final : public AsyncProcessor {
     }
     Result<void> committed = co_await unit.commit();
     if (plan.finish) plan.finish(exchange);
+    if (committed && batch_.size > 1) co_await send_deferred(unit, std::span(&exchange, 1));
     if (committed) co_return;
     if (!can_be_committed(unit, committed.error())) note_rollback(probe_, exchange);
     exchange.fail(std::move(committed.error()));
@@ -239,12 +290,13 @@ class Transacted final : public AsyncProcessor {
 
   Propagation propagation_;
   Isolation isolation_;
-  size_t batch_max_;
+  BatchRules batch_;
   bool streams_;
   std::unique_ptr<AsyncProcessor> children_;
   sql::BlockPlan plan_;
   RouteUnits& units_;
   Probe* probe_;
+  Step again_;  // this block, for a redelivery
 };
 
 struct PropagationName {
@@ -291,9 +343,9 @@ ConfigSpec transacted_spec() {
   ref.example = "requiresNew";
   OptionSpec batch =
       option("batch", OptionType::integer,
-             "How many messages that arrive together may share one transaction: faster, and only "
-             "for sources that give several at once. When it fails, each is tried alone, so that a "
-             "bad message fails no other. All steps inside must belong to the transaction.",
+             "How many messages of a source, rows of a poll or parts of a split may share one "
+             "transaction and its round trips. The block never waits for a batch to fill, and a "
+             "bad message fails alone. All steps inside must belong to the transaction.",
              "1");
   batch.minimum = 1;
   batch.maximum = 10'000;
@@ -349,7 +401,12 @@ void check_own_handler(const StepSpec& spec, const Config& config, bool opens,
 Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& context) {
   const std::string_view ref = bean_name(config.text("ref"));
   const size_t first_call = RouteGraph::of(context).next_call();
+  const auto batch = static_cast<size_t>(config.integer("batch"));
+  sql::BatchBlock& block = sql::BatchBlock::of(context);
+  const sql::BatchBlock outer = std::exchange(block, {.size = batch});
   std::unique_ptr<Pipeline> children = context.parts().pipeline(spec.steps, unit_of(ref));
+  block = outer;
+  const BatchRules rules = BatchRules::of(batch, first_call, context);
   std::vector<std::string> known;
   for (const PropagationName& entry : kPropagationNames) {
     if (!iequals(entry.name, ref)) {
@@ -357,15 +414,14 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
       continue;
     }
     if (!children) return Step();
-    const auto batch = static_cast<size_t>(config.integer("batch"));
     const bool joins = entry.propagation == Propagation::required ||
                        entry.propagation == Propagation::requires_new;
     check_own_handler(spec, config, joins, context);
     if (batch > 1 && (!joins || !children->takes_batches()))
       context.diagnostics().error(
           "E0506", config.where("batch"), "these steps cannot share a transaction in batches",
-          "batch is for steps of the transaction only: sql, outbox, idempotentConsumer, and steps "
-          "that only change the message");
+          "batch is for steps of the transaction only: sql, outbox, idempotentConsumer, sends that wait for the commit, "
+          "steps that only change the message, and choice, filter or split around these");
     if (entry.propagation == Propagation::suppress &&
         (config.given("timeout") || config.given("isolation")))
       context.diagnostics().error("E0505", config.where("ref"),
@@ -373,7 +429,7 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
                                   "remove `timeout` and `isolation`");
     const Transacted::Options options{.propagation = entry.propagation,
                                       .isolation = isolation_of(config.text("isolation")),
-                                      .batch_max = batch,
+                                      .batch = rules,
                                       .streams = has_streaming_split(spec, context.registry())};
     return Step(std::make_unique<Transacted>(
         options, with_deadline(std::move(children), config.duration("timeout")),

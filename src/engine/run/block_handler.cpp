@@ -1,6 +1,7 @@
 #include "engine/run/block_handler.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "model/error_place.hpp"
 #include "spi/trace/probe.hpp"
@@ -14,6 +15,7 @@ class BlockHandler final : public AsyncProcessor {
       : block_(std::move(block)), policy_(std::move(policy)) {}
 
   bool takes_batches() const override { return block_.waiting->takes_batches(); }
+  size_t batch_wanted() const override { return block_.waiting->batch_wanted(); }
   // The dead letter needs the whole body after the block has read it.
   bool takes_streams() const override { return !policy_->dead_letter && block_.takes_streams(); }
 
@@ -24,6 +26,21 @@ class BlockHandler final : public AsyncProcessor {
   }
 
  private:
+  // A block with `batch` asks for the recovery of a message before it goes on with the next.
+  struct EarlyRecovery final : ErrorPolicy {
+    EarlyRecovery(BlockHandler& own, Scope& of_route) : handler(own), outer(of_route) {}
+    bool redelivers() const override { return true; }
+    async<> handle(Exchange& exchange, const Exchange* before, Step&, Scope&) override {
+      done.insert(&exchange);
+      Exchange copy = before->copy();
+      co_await handler.recover(exchange, copy, outer);
+    }
+
+    BlockHandler& handler;
+    Scope& outer;
+    std::set<const Exchange*> done;
+  };
+
   async<> run_together(Batch& batch, Scope& scope) {
     if (std::ranges::any_of(batch, [](const Exchange& one) { return one.unit != nullptr; })) {
       if (!std::exchange(warned_, true))
@@ -34,9 +51,12 @@ class BlockHandler final : public AsyncProcessor {
     }
     Batch before;
     for (const Exchange& exchange : batch) before.push_back(exchange.copy());
-    co_await run_observed(block_, batch, scope);
+    EarlyRecovery early(*this, scope);
+    Scope inner = scope;
+    if (batch.size() > 1) inner.errors = &early;
+    co_await run_observed(block_, batch, inner);
     for (size_t i = 0; i < batch.size(); ++i)
-      if (batch[i].failed() && !batch[i].error_exhausted)
+      if (batch[i].failed() && !early.done.contains(&batch[i]) && !batch[i].error_exhausted)
         co_await recover(batch[i], before[i], scope);
   }
 

@@ -11,7 +11,7 @@
 namespace drom {
 
 std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const std::string& uri,
-                                                   BuildContext& context) {
+                                                   bool pipelines, BuildContext& context) {
   const CallSites::Receivers receivers = CallSites::of(context).of_route(id);
   const bool step_ids = StepIdUsers::reached_from(id, context);
   if (!receivers.any && !step_ids) return nullptr;
@@ -19,6 +19,12 @@ std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const 
   out->message_ids_ = receivers.message_ids || step_ids;
   out->third_party_ = receivers.third_party;
   out->keeps_body_ = receivers.outbox;
+  const RouteGraph::Route& route = RouteGraph::of(context).routes().at(id);
+  if (pipelines && !step_ids && !route.is_inline && route.calls.end == route.calls.begin + 1) {
+    OnlySend& send = OnlySend::of(context, id);
+    send.takes_message_ids = receivers.message_ids || receivers.third_party || receivers.outbox;
+    out->only_send_ = &send;
+  }
   // Two routes that read one message make different calls.
   out->reader_ = id + '\n' + uri;
   out->names_.push_back({std::string(kEventId)});
@@ -30,6 +36,10 @@ std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const 
 
 void CallOrigins::begin(Exchange& exchange, const EvalEnv& env) const {
   if (call_place(exchange)) return;
+  // The only call of a message keeps the ids that its headers have.
+  if (only_send_ && !only_send_->takes_message_ids &&
+      !sent_header(exchange.message.headers, kStoredEvent))
+    return note_received_type(exchange);
   const bool named = !message_ids_ || exchange.message.headers.find(kStoredEventId);
   begin_calls(exchange, env, named ? std::string() : source_id(exchange.message));
   note_received_type(exchange);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "spi/load/call_sites.hpp"
+#include "spi/only_send.hpp"
 
 namespace drom {
 
@@ -9,7 +10,7 @@ class CallOrigins {
  public:
   // Null if the route reaches no receiver of ids. Needs all routes.
   static std::unique_ptr<CallOrigins> of_route(const std::string& id, const std::string& uri,
-                                               BuildContext& context);
+                                               bool pipelines, BuildContext& context);
   // Leaves an exchange as it is if it comes from another route.
   void begin(Exchange& exchange, const EvalEnv& env) const;
 
@@ -21,6 +22,7 @@ class CallOrigins {
   bool keeps_body_ = false;  // see EventBody
   std::string reader_;
   std::vector<std::vector<std::string>> names_;  // the first complete set of headers counts
+  const OnlySend* only_send_ = nullptr;          // null: a message can make several calls
 };
 
 }  // namespace drom

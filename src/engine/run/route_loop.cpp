@@ -83,6 +83,16 @@ async<> RouteLoop::run() {
     return progress_.waits(runner_.counters().trouble, held_ && held_->size() > 0, now);
   };
   watched_ = runner_.stalls().watch({.route = runner_.id(), .waits = waits});
+  // A source without any of these has asked for one message after the other.
+  if (together_ && (traits_.keyed || traits_.overtakes || traits_.poll_max > 1))
+    traits_.poll_max =
+        std::max(traits_.poll_max,
+                 std::min(runner_.batch_wanted(), std::max(traits_.window, traits_.together_max)));
+  if (runner_.batch_wanted() > 1 && !together_)
+    s_.log.warn(
+        runner_.id(),
+        "messages do not share the transaction of the block with `batch`, because the route has "
+        "onCompletion or another step that waits (move that step into the block)");
   if (pipelined) {
     traits_.in_flight_max = window;
     // Keep part of the window free for messages that arrive while the first ones wait.
@@ -94,7 +104,8 @@ async<> RouteLoop::run() {
                                    .keyed = traits_.keyed,
                                    .pipelined = pipelined,
                                    .any_size_max = concurrency});
-  if (traits_.overtakes && runner_.chooses_destinations() && !pipelined && !sends_in_transactions())
+  if (traits_.overtakes && runner_.chooses_destinations() &&
+      (!pipelined || runner_.computes_targets()) && !sends_in_transactions())
     destinations_ = std::make_shared<Destinations>(
         Destinations::Options{runner_.id(), traits_.in_flight_max, !runner_.has_completions(),
                               s_.limit_written},

@@ -93,6 +93,9 @@ class RouteLoop {
   void review_stalled();
   // A window that is full of messages that wait for their keys would gain nothing from more places.
   void add_reached_limit(std::vector<ReachedLimit>& out) const {
+    if (runner_.batch_advice() && in_flight() > 0 && !window_.pipelined() &&
+        !runner_.has_completions() && runner_.batch_advice()->add_if_reached(backlog_, out))
+      return;
     const size_t size = traits_.in_flight_max;
     const char* const option =
         window_.pipelined() ? traits_.window_option : traits_.in_flight_option;

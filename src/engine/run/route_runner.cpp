@@ -13,6 +13,7 @@
 #include "spi/key_order.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/unreadable.hpp"
+#include "sql/table_use.hpp"
 
 namespace drom {
 namespace {
@@ -22,6 +23,21 @@ constexpr SpanOptions kFromSource{.stays = true};
 async<> handle_unreadable(ErrorPolicy& policy, Exchange& exchange, Scope& scope) {
   Step none;  // without a copy from before, no step is repeated
   co_await policy.handle(exchange, nullptr, none, scope);
+}
+
+// Such a step would run for all messages before the block has run for the first, or after the last.
+bool meets_outside_block(std::span<const RouteGraph::Call> calls) {
+  std::vector<sql::TableUse> inside, outside;
+  for (const RouteGraph::Call& call : calls)
+    if (const auto* const user =
+            call.producer ? interface_of<sql::UsesTables>(*call.producer) : nullptr)
+      (call.in_unit ? inside : outside).push_back(user->table_use());
+  for (sql::TableUse& one : outside) {
+    if (std::ranges::any_of(inside, [&](const sql::TableUse& other) { return one.meets(other); }))
+      return true;
+    inside.push_back(std::move(one));
+  }
+  return false;
 }
 
 }  // namespace
@@ -44,7 +60,9 @@ bool RouteRunner::runs_together(const ConsumerTraits& source) const {
   const RouteGraph& graph = RouteGraph::of(context_);
   const auto route = graph.routes().find(id_);
   if (route == graph.routes().end()) return !apart;
-  if (route->second.downstream.opens_unit) return true;  // `transacted` has asked for batches
+  if (route->second.downstream.opens_unit)  // `transacted` has asked for batches
+    return !meets_outside_block(
+        graph.calls().first(route->second.calls.end).subspan(route->second.body));
   for (size_t i = route->second.body; i < route->second.calls.end; ++i) {
     const Producer* const target = graph.calls()[i].producer;
     // In a batch, a message would also miss what the later steps write for the one before it.
@@ -64,6 +82,13 @@ bool RouteRunner::keeps_send_order() const {
         target && interface_of<const KeepsSendOrder>(*target))
       return true;
   return false;
+}
+
+bool RouteRunner::computes_targets() const {
+  const RouteGraph& graph = RouteGraph::of(context_);
+  const auto route = graph.routes().find(id_);
+  return route != graph.routes().end() && route->second.body < route->second.calls.end &&
+         graph.calls()[route->second.calls.end - 1].kind == RouteGraph::Call::Kind::computed;
 }
 
 async<> RouteRunner::leave(Batch& batch, Scope& scope) {

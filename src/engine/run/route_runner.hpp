@@ -10,6 +10,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/endpoint.hpp"
 #include "drom/spi/registry.hpp"
+#include "engine/run/batch_advice.hpp"
 #include "engine/run/call_origins.hpp"
 #include "engine/run/error_policy.hpp"
 #include "spi/trace/probe.hpp"
@@ -33,6 +34,7 @@ class RouteRunner final : public RouteEntry {
   // True if it should, with this source: no message then waits for another that the source would
   // have let it pass.
   bool runs_together(const ConsumerTraits& source) const;
+  size_t batch_wanted() const { return pipeline_->batch_wanted(); }
   // True if no exchange can overtake another on its way through the last step.
   bool keeps_send_order() const;
 
@@ -44,6 +46,7 @@ class RouteRunner final : public RouteEntry {
   // True if messages can go to different destinations (spi/destinations.hpp).
   bool chooses_destinations() const { return chooses_destinations_; }
   void set_chooses_destinations() { chooses_destinations_ = true; }
+  bool computes_targets() const;
   bool has_completions() const { return !completions_.empty(); }
 
   // Runs the batch to its end, error handling included.
@@ -73,6 +76,8 @@ class RouteRunner final : public RouteEntry {
   // An error handler of this or of a called route wants the message as the first route got it.
   void keep_original() { keeps_original_ = true; }
   void set_origins(std::unique_ptr<CallOrigins> origins) { origins_ = std::move(origins); }
+  void set_batch_advice(std::shared_ptr<BatchAdvice> advice) { advice_ = std::move(advice); }
+  BatchAdvice* batch_advice() const { return advice_.get(); }  // can be null
   void set_probe(Probe& probe) { probe_ = &probe; }
   void set_attempt_header(AttemptHeader header) { attempt_header_ = std::move(header); }
 
@@ -92,6 +97,7 @@ class RouteRunner final : public RouteEntry {
   std::unique_ptr<RoutePolicy> policy_;
   std::vector<OnCompletion*> completions_;
   std::unique_ptr<CallOrigins> origins_;  // null: the route sends no ids
+  std::shared_ptr<BatchAdvice> advice_;
   Probe* probe_ = nullptr;
   AttemptHeader attempt_header_;
   bool waits_for_scripts_ = false;

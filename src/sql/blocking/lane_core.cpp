@@ -8,6 +8,7 @@
 #include <csignal>
 
 #include "sql/driver_error.hpp"
+#include "sql/failed_command.hpp"
 #include "sql/route_call.hpp"
 #include "sql/tokens.hpp"
 
@@ -112,15 +113,20 @@ Result<std::vector<Rows>> attempt(BlockingSession& connection, const LaneTrip& t
   }
   std::vector<Rows> out;
   out.reserve(trip.commands.size());
-  for (const Command& command : trip.commands) {
-    Result<Rows> rows =
-        trip.kill ? trip.kill->execute(connection, command) : connection.execute(command);
+  while (out.size() < trip.commands.size()) {
+    const size_t before = out.size();
+    Result<void> several;
+    if (!trip.alone && !trip.kill)
+      several = connection.execute_several(std::span(trip.commands).subspan(before), out);
+    if (several && out.size() > before) continue;
+    const Command& command = trip.commands[out.size()];
+    Result<Rows> rows = !several    ? several.error()
+                        : trip.kill ? trip.kill->execute(connection, command)
+                                    : connection.execute(command);
     if (!rows) {
       suspect_omitted_column(rows.error(), command.sql);
       if (trip.alone) unknown_outcome(rows.error());
-      if (trip.commands.size() > 1)
-        rows.error().what += " (statement " + std::to_string(out.size() + 1) + " of " +
-                             std::to_string(trip.commands.size()) + ")";
+      name_command(rows.error(), out.size(), trip.commands.size());
       return rows.error();
     }
     if (!trip.alone && !connection.in_transaction()) return ended();

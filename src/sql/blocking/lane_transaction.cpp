@@ -33,7 +33,7 @@ class LaneTransaction final : public DriverTransaction {
     trip.isolation = isolation_;
     Result<std::vector<Rows>> rows =
         co_await perform(*core, *lease_, std::move(trip), cancellation);
-    if (!rows) lease_.give_back();  // run_trip() has already rolled back
+    if (!rows) end_rollback();  // run_trip() has already rolled back
     co_return rows;
   }
 
@@ -57,6 +57,17 @@ class LaneTransaction final : public DriverTransaction {
     const auto work = [&worker] { make_idle(worker); };
     const ServerFinder::Waiting watched(core->servers);
     co_await worker.lane.call(work);
+    end_rollback();
+  }
+
+  void end_rollback() {
+    const LaneWorker& worker = *lease_;
+    constexpr const char* kLeftRows =
+        "a rollback has left rows in a table without transactions, such as one of MyISAM, so a "
+        "redelivery or a batch writes them again (use InnoDB, or remove `batch`)";
+    if (worker.connection && std::exchange(worker.connection->has_left_rows, false) &&
+        core_->remarks.insert(kLeftRows).second)
+      core_->warn(kLeftRows);
     lease_.give_back();
   }
 

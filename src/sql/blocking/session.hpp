@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,12 @@ class BlockingSession {
 
   // After an error of kind not_connected the outcome is unknown. Check usable() after any error.
   virtual Result<Rows> execute(const Command& command) = 0;
+  // In a transaction: runs some of the first commands in one round trip, if the server has a way, and
+  // adds their results to `out`. An error is that of the command after these.
+  virtual Result<void> execute_several(std::span<const Command> /*commands*/,
+                                       std::vector<Rows>& /*out*/) {
+    return {};
+  }
   virtual Result<void> script(const std::string& text) = 0;
   // script(), in turn with processes that start at the same time.
   virtual Result<void> initialize(const std::string& text) = 0;
@@ -46,7 +53,8 @@ class BlockingSession {
   // False if the server has closed the socket. Does not wait. For idle sessions only.
   virtual bool still_there() const = 0;
 
-  std::string remark;  // a warning that roll_back() leaves for the log
+  std::string remark;          // a warning that roll_back() leaves for the log
+  bool has_left_rows = false;  // the last roll_back() could not undo all changes
 };
 
 struct LaneOptions : ServerOptions {

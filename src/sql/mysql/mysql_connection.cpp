@@ -157,7 +157,10 @@ Result<void> MysqlConnection::commit() {
 }
 
 void MysqlConnection::roll_back() {
-  if (!broken_ && in_transaction() && !run_text("ROLLBACK")) broken_ = true;
+  if (!broken_ && in_transaction()) {
+    broken_ = !run_text("ROLLBACK");
+    has_left_rows = !broken_ && mysql_warning_count(handle_.get()) > 0;
+  }
   if (!broken_ && !schema_.empty() && !use_schema("")) broken_ = true;
 }
 

@@ -3,6 +3,7 @@
 
 #include <mariadb/mysql.h>
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -46,6 +47,7 @@ class MysqlConnection final : public BlockingSession {
                                                           const credentials::Credential& login);
 
   Result<Rows> execute(const Command& command) override;
+  Result<void> execute_several(std::span<const Command> commands, std::vector<Rows>& out) override;
   Result<void> script(const std::string& text) override;
   // A server that refuses `before`, as Galera does with named locks, runs the script all the same.
   Result<void> script_between(const std::string& before, const std::string& text,
@@ -129,6 +131,10 @@ class MysqlConnection final : public BlockingSession {
   bool restricted_ = true;
   bool read_committed_ = true;  // false after a statement that can have changed the level
   size_t uncached_ = 0;  // so many further statements are not kept, because the server was full
+  // For the last INSERT that was repeated: its compound statements by their length. Empty: there is none.
+  std::string repeated_;
+  std::map<size_t, std::string> compounds_;
+  int64_t compounds_run_ = 0;
   bool broken_ = false;
   unsigned stale_ = 0;  // the error by which the current statement must be prepared again
 };

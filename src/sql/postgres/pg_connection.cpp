@@ -13,6 +13,7 @@
 
 #include "rt/failpoint.hpp"
 #include "sql/driver_error.hpp"
+#include "sql/failed_command.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/pg_error.hpp"
 #include "sql/row_spool.hpp"
@@ -343,9 +344,7 @@ Result<std::vector<Rows>> PgConnection::read(const PgTrip& trip, Answers& answer
       if (statement) suspect_absent_value(error, trip.commands[i - first].params);
       // No guard covers the parameters of a function.
       if (statement && (misfit || error.type.starts_with("22"))) forget(trip.commands[i - first]);
-      if (statement && trip.commands.size() > 1)
-        error.what += " (statement " + std::to_string(i - first + 1) + " of " +
-                      std::to_string(trip.commands.size()) + ")";
+      if (statement) name_command(error, i - first, trip.commands.size());
       return error;
     }
     if (statement) out.push_back(to_rows(answer, std::exchange(answers.singles, {})));

@@ -3,6 +3,7 @@
 // before the values are encoded.
 #include <algorithm>
 
+#include "sql/failed_command.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/pg_error.hpp"
 #include "sql/postgres/pg_types.hpp"
@@ -177,9 +178,7 @@ async<Result<void>> PgConnection::describe(std::vector<Fresh> fresh,
         if (fresh[done].statement.refused || fresh[done].statement.by_value) ++done;
         continue;
       }
-      if (commands.size() > 1)
-        error.what += " (statement " + std::to_string(fresh[done].command + 1) + " of " +
-                      std::to_string(commands.size()) + ")";
+      name_command(error, fresh[done].command, commands.size());
       co_return error;
     }
   }
@@ -255,6 +254,8 @@ Result<void> PgConnection::check(const std::vector<Command>& commands) {
           !fits) {
         forget(command);
         stale_ = true;
+        name_command(fits.error(), static_cast<size_t>(&command - commands.data()),
+                     commands.size());
         return fits;
       }
   }

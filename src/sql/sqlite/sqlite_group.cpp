@@ -7,6 +7,7 @@
 #include "base/at_exit.hpp"
 #include "base/value_wire.hpp"
 #include "rt/failpoint.hpp"
+#include "sql/failed_command.hpp"
 #include "sql/route_call.hpp"
 #include "sql/sqlite/sqlite_replay.hpp"
 
@@ -171,9 +172,7 @@ Result<std::vector<Rows>> SqliteGroup::execute(SqliteUnit& unit,
       unit.alone = unit.bytes + taped > kJournalBytesMax || unit.time > kUnitTimeMax;
     }
     if (!rows) {
-      if (commands.size() > 1)
-        rows.error().what += " (statement " + std::to_string(out.size() + 1) + " of " +
-                             std::to_string(commands.size()) + ")";
+      name_command(rows.error(), out.size(), commands.size());
       return rows.error();
     }
     if (!connection_.in_transaction())

@@ -18,10 +18,13 @@ std::vector<std::string> find_bottlenecks(Client& client, const Answer& routes) 
   Answer last = routes;
   for (int taken = 1;; ++taken) {
     for (const Answer& limit : last["limits"].items()) {
-      const std::string advice = limit["subject"].text() + ": raise " + limit["option"].text() +
-                                 " (now " + limit["size"].text() + ")";
+      const bool has_lines = !limit["lines"].text().empty();
+      const std::string advice =
+          limit["subject"].text() + ": " +
+          (has_lines ? limit["advice"].text() + "\n    " + limit["lines"].text()
+                     : "raise " + limit["option"].text() + " (now " + limit["size"].text() + ")");
       auto known = std::ranges::find(seen, advice, [](const auto& one) { return one.first; });
-      if (known == seen.end()) known = seen.emplace(known, advice, 0);
+      if (known == seen.end()) known = seen.emplace(has_lines ? seen.begin() : known, advice, 0);
       ++known->second;
     }
     std::erase_if(seen, [&](const auto& one) { return taken - one.second > kMissesMax; });

@@ -3,6 +3,7 @@
 #include "app/cli/operate/stores.hpp"
 #include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_print.hpp"
+#include "base/text.hpp"
 
 namespace drom::cli::operate {
 namespace {
@@ -264,7 +265,11 @@ void print_survey(const Client& client, const Survey& survey) {
   }
   say("This process: " + std::to_string(started) + " of " + counted(std::ssize(routes), "route") +
       " started, " + counted(failed, "failure") + " since its start.");
-  for (const std::string& one : survey.bottlenecks) say("Limited by " + printable(one, 300));
+  for (const std::string& one : survey.bottlenecks) {
+    const std::string text = "Limited by " + one;
+    for (const std::string_view line : fields_of(text, '\n'))
+      say(printable(std::string(line), 400));
+  }
   print_guesses(survey.routes["guesses"].items());
 }
 

@@ -102,7 +102,7 @@ class KafkaOutbox(WithKafka):
         states = "SELECT headers ->> 'topic', status, count(*) FROM outbox_ev GROUP BY 1, 2 ORDER BY 1"
         expected = [(self.topic, "sent", 100), (missing, "due", 600)]
         service.until(lambda: db.execute(states).fetchall() == expected, "the others are sent")
-        self.assertIn(missing, db.execute("SELECT max(last_error) FROM outbox_ev").fetchone()[0])
+        self.assertIn(missing, service.until(lambda: db.execute("SELECT max(last_error) FROM outbox_ev").fetchone()[0], "an error"))
         make_topic(missing)
         expected[1] = (missing, "sent", 600)
         service.until(lambda: db.execute(states).fetchall() == expected, "all are sent")

@@ -1,0 +1,161 @@
+#include "eip/statement_order.hpp"
+
+#include <algorithm>
+#include <unordered_set>
+
+#include "base/text.hpp"
+#include "spi/attachments/tenant.hpp"
+#include "spi/forwarding.hpp"
+#include "spi/step_support.hpp"
+#include "sql/batch_block.hpp"
+#include "sql/failed_command.hpp"
+#include "sql/queued_writes.hpp"
+#include "sql/table_use.hpp"
+
+namespace drom {
+namespace {
+
+constexpr size_t kQueuedWritesMax = 2000;
+
+// Which messages can pass a step together. The later values are stricter.
+enum class Together : uint8_t { all, distinct_keys, none };
+
+struct StepCall {
+  const RouteGraph::Call& call;
+  std::optional<sql::TableUse> use;
+};
+
+Together allowed_by(const StepCall& earlier, const StepCall& later) {
+  if (!earlier.use || !later.use)
+    return !earlier.call.source.empty() && earlier.call.source == later.call.source ? Together::none
+                                                                                    : Together::all;
+  if (earlier.use->meets(*later.use)) return Together::none;
+  if (earlier.use->is_own || later.use->is_own) return Together::all;
+  if (!earlier.use->written.empty()) return Together::none;
+  return later.use->written.empty() ? Together::all : Together::distinct_keys;  // after a look-up
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the steps are nested
+bool can_read_counts(const StepSpec& step) {
+  const auto names_count = [](const OptionText& option) {
+    const std::string text = ascii_lower(option.text + option.expression.text);
+    return option.expression.native || text.find("updatecount") != text.npos ||
+           text.find("headers}") != text.npos || text.starts_with("resource:");
+  };
+  return step.function || is_among(step.name, {"process", "bean", "merge"}) ||
+         step.find("aggregationStrategy") || step.find("variableReceive") ||
+         std::ranges::any_of(step.options, names_count) ||
+         std::ranges::any_of(step.parameters, names_count) ||
+         std::ranges::any_of(step.steps, can_read_counts) ||
+         std::ranges::any_of(step.clauses, can_read_counts);
+}
+
+class StepsInOrder final : public AsyncProcessor {
+ public:
+  StepsInOrder(std::unique_ptr<Pipeline> steps, Together together, bool queues)
+      : steps_(std::move(steps)), together_(together), queues_(queues) {}
+
+  bool takes_streams() const override { return true; }
+  bool takes_batches() const override { return true; }
+  async<> run(Batch& batch, Scope& scope) override {
+    return shares_a_unit(batch) ? run_in_turn(batch, scope) : steps_->run(batch, scope);
+  }
+
+ private:
+  size_t count(std::span<const Exchange> next) const {
+    std::unordered_set<std::string_view> keys;
+    for (const Exchange& one : next)
+      if (together_ != Together::distinct_keys || one.key.empty() || !keys.insert(one.key).second)
+        break;
+    return std::max<size_t>(keys.size(), 1);
+  }
+
+  async<> run_in_turn(Batch& batch, Scope& scope) {
+    std::shared_ptr<sql::QueuedWrites> queue;
+    if (queues_ && !attached<sql::QueuedWrites>(batch.front()) &&
+        std::ranges::none_of(batch, [](const Exchange& one) { return tenant_of(one) != nullptr; }))
+      queue = std::make_shared<sql::QueuedWrites>();
+    Batch turn;
+    std::span<Exchange> rest(batch);
+    for (bool failed = false; !failed && !rest.empty();) {
+      const std::span<Exchange> some = rest.first(count(rest));
+      if (queue) {
+        queue->member = batch.size() - rest.size();
+        queue->part = part_number(some.front());
+        attach(some.front(), queue);
+      }
+      turn.assign(std::make_move_iterator(some.begin()), std::make_move_iterator(some.end()));
+      co_await steps_->run(turn, scope);
+      std::ranges::move(turn, some.begin());
+      if (queue) detach<sql::QueuedWrites>(some.front());
+      rest = rest.subspan(some.size());
+      failed = std::ranges::any_of(some, &Exchange::failed) || some.front().unit->rollback_only();
+      if (queue && !queue->commands.empty() &&
+          (failed || rest.empty() || queue->commands.size() >= kQueuedWritesMax)) {
+        co_await write(*queue, batch, scope);
+        failed = failed || some.front().unit->rollback_only();
+      }
+    }
+    std::ranges::for_each(rest, &Exchange::stop);
+  }
+
+  static async<> write(sql::QueuedWrites& queue, Batch& batch, const Scope& scope) {
+    const std::vector<sql::QueuedWrites::Writer> writers = std::exchange(queue.writers, {});
+    std::vector<sql::Command> commands = std::exchange(queue.commands, {});
+    Result<std::vector<sql::Rows>> all =
+        co_await sql::execute_all(batch.front(), *queue.database, std::move(commands));
+    if (!all) {
+      const auto& writer =
+          writers[sql::take_failed_command(all.error(), writers.size()).value_or(0)];
+      batch[writer.member].fail(std::move(all.error()));
+      place_error(batch[writer.member], scope.route, writer.step, ErrorAuthor::engine);
+      co_return;
+    }
+    for (size_t i = 0; i < writers.size(); ++i)
+      if (!writers[i].count_header.empty())
+        batch[writers[i].member].message.headers.set(writers[i].count_header, (*all)[i].affected);
+  }
+
+  std::unique_ptr<Pipeline> steps_;
+  Together together_;
+  bool queues_;  // no step needs the outcome of a statement, so they still share round trips
+};
+
+}  // namespace
+
+std::unique_ptr<Pipeline> keeping_statement_order(std::unique_ptr<Pipeline> steps,
+                                                  std::span<const StepSpec> specs,
+                                                  std::span<const size_t> starts,
+                                                  BuildContext& context) {
+  if (sql::BatchBlock::of(context).size == 1 || starts.empty() || !steps->takes_batches())
+    return steps;
+  std::vector<StepCall> calls;
+  bool queues = std::ranges::none_of(specs, can_read_counts);
+  for (const RouteGraph::Call& call : RouteGraph::of(context).calls().subspan(starts.front())) {
+    const auto* const user =
+        call.producer ? interface_of<sql::UsesTables>(*call.producer) : nullptr;
+    const std::optional<sql::TableUse> use = user ? std::optional(user->table_use()) : std::nullopt;
+    queues = queues && (use ? !use->has_result : !call.deferred.empty());
+    calls.push_back({call, use});
+  }
+  // A split or a choice would cut the batch into small round trips.
+  const auto cuts = [](const StepSpec& one) {
+    return is_among(one.name, {"split", "choice", "filter"});
+  };
+  const auto is_inbox = [](const StepSpec& one) { return one.name == "idempotentConsumer"; };
+  const bool gathers = queues && !calls.empty() && std::ranges::any_of(specs, cuts) &&
+                       std::ranges::none_of(specs, is_inbox);
+  Together together = gathers ? Together::none : Together::all;
+  for (size_t a = 0; a < calls.size(); ++a) {
+    const auto next_step = std::ranges::upper_bound(starts, starts.front() + a);
+    if (next_step == starts.end()) break;
+    for (size_t b = *next_step - starts.front(); b < calls.size(); ++b)
+      together = std::max(together, allowed_by(calls[a], calls[b]));
+  }
+  if (together == Together::all) return steps;
+  std::vector<Step> one;
+  one.emplace_back(std::make_unique<StepsInOrder>(std::move(steps), together, queues));
+  return std::make_unique<Pipeline>(std::move(one));
+}
+
+}  // namespace drom

@@ -1,0 +1,54 @@
+#include "sql/table_use.hpp"
+
+#include <algorithm>
+
+#include "base/text.hpp"
+#include "sql/route_call.hpp"
+#include "sql/tokens.hpp"
+
+namespace drom::sql {
+namespace {
+
+std::string unqualified_word(std::string_view token) {
+  return ascii_lower(trim(token.substr(token.rfind('.') + 1), "\"`[]"));
+}
+
+}  // namespace
+
+TableUse TableUse::of(std::string_view statement, const Syntax& syntax) {
+  const std::vector<std::string_view> tokens = sql_tokens(statement, &syntax);
+  TableUse out;
+  for (const std::string_view token : tokens) out.names.insert(unqualified_word(token));
+  out.opaque = has_words(
+      tokens,
+      "@|lastval|currval|last_insert_id|last_insert_rowid|scope_identity|row_count|changes|set_config");
+  if (tokens.empty() || !is_one_of(tokens[0], "insert replace update delete merge")) {
+    // A query without a table calls a function.
+    const auto from = std::ranges::find_if(tokens, [](auto one) { return is_one_of(one, "from"); });
+    const bool calls = from == tokens.end() || (tokens.end() - from > 2 && from[2] == "(");
+    out.opaque |= calls || !only_reads(statement);
+    out.has_result = true;
+    return out;
+  }
+  const auto table = std::ranges::find_if(tokens, [](std::string_view token) {
+    return !is_one_of(
+        token,
+        "insert replace update delete merge into from only or ignore abort fail rollback low_priority high_priority delayed quick [");
+  });
+  if (table != tokens.end()) out.written = unqualified_word(*table);
+  // An UPDATE or DELETE of several tables can begin with an alias.
+  const bool several = is_one_of(tokens[0], "update")
+                           ? has_words(tokens, "join|from")
+                           : is_one_of(tokens[0], "delete") && !begins_with(tokens, "delete from");
+  out.opaque |= several || out.written.empty() || out.written == "top" ||
+                sql_statements(statement, &syntax).size() > 1;
+  out.has_result = has_words(tokens, "returning|output");
+  return out;
+}
+
+bool TableUse::meets(const TableUse& other) const {
+  return opaque || other.opaque || (!written.empty() && other.names.contains(written)) ||
+         (!other.written.empty() && names.contains(other.written));
+}
+
+}  // namespace drom::sql

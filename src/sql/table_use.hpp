@@ -1,0 +1,33 @@
+// What a step does with tables, as far as the words of its statement tell. Pure.
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace drom::sql {
+
+struct Syntax;
+
+struct TableUse {
+  static TableUse of(std::string_view statement, const Syntax& syntax);
+  // True if it can matter which of the two runs first.
+  bool meets(const TableUse& other) const;
+
+  std::set<std::string> names = {};  // all its words, in lower case and without a schema
+  std::string written = {};          // the table that it changes
+  bool opaque = false;      // it can depend on any statement, as a procedure or lastval() does
+  bool is_own = false;      // a table of the engine, which no trigger or key connects with others
+  bool has_result = false;  // which can still fail its message
+};
+
+// A Producer whose exchanges share a round trip if they share a transaction. It reports a failure
+// with fail_shared_call(), and writes nothing for the exchanges behind one that has failed.
+// Unless it has a result, it leaves its commands to QueuedWrites where these are attached.
+class UsesTables {
+ public:
+  virtual ~UsesTables() = default;
+  virtual TableUse table_use() const = 0;
+};
+
+}  // namespace drom::sql
