@@ -85,6 +85,18 @@ TEST_F(Combination, AllPairsKeepTheInvariants) {
   std::printf("%zu routes\n", plans.size());
 }
 
+// Most blocks and steps pass on one message at a time, so few pairs make a batch.
+TEST_F(Combination, BatchesKeepTheInvariantsWithEachSourceAndHandler) {
+  uint64_t seed = number("DROM_SEED", 1);
+  for (const Recipe& handler : book.recipes)
+    for (const Recipe& source : book.recipes) {
+      if (handler.role != Role::handler || source.role != Role::source) continue;
+      for (const char* const rest : {" batched_sends", " batched_events", " split batched_events"})
+        try_plan(
+            book.plan_of(std::to_string(++seed) + " " + handler.name + " " + source.name + rest));
+    }
+}
+
 // Each recipe behind a source that can be shared. On virtual time the shards take turns on one thread.
 TEST_F(Combination, FourShardsKeepTheInvariants) {
   uint64_t seed = number("DROM_SEED", 1);

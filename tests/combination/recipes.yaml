@@ -567,6 +567,26 @@ targets:
     is: [defers]
     steps: |
       - to: model:out?broker=true
+  batched_sends:
+    is: [defers, unit]
+    steps: |
+      - transacted:
+          batch: 3
+          steps:
+            - to: model:out?broker=true
+  batched_events:
+    is: [row, writes, unit]
+    steps: |
+      - transacted:
+          batch: 3
+          steps:
+            - to: "sql:DELETE FROM effects WHERE 0"
+            - to: outbox:out
+    routes: |
+      - from:
+          uri: outbox:out?maximumAttempts=3
+          steps:
+            - to: model:out?broker=true
   two_calls:
     calls: 2
     steps: |
@@ -630,6 +650,7 @@ limits:
 
   - { when: [caller], waives: [order], why: requests have no key }
   - { when: [polled_rows], waives: [order, stable], why: a row of a query has neither key nor id }
+  - { when: [batched_events], waives: [stable], why: a repeated write is a new event }
   - { when: [named_saga], waives: [order], why: each saga runs by itself }
   - { when: [batch], waives: [outage], why: a batch or a group is given up as a whole }
   - { when: [batch, not batches_that_stop], waives: [order], why: a split goes on after a failed part }

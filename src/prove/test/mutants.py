@@ -18,7 +18,7 @@ ONE_PATH = {"booking": "a declined card", "rest_api": "is stored", "print_jobs":
 OPTION = r"(?m)[?&]{0}=[^&\"\s]+$|&{0}=[^&\"\s]+|(?<=\?){0}=[^&\"\s]+&?|, {0}: (?:\"[^\"]*\"|[\w-]+)|^ +{0}: .*"
 SAFEGUARDS = [
     ("inbox", r"idempotentConsumer:\n(?:(?! *steps:).*\n)+", "pipeline:"),
-    ("transaction", r"(?<=- )transacted:(?=\n +steps:)", "pipeline:"),
+    ("transaction", r"(?<=- )transacted:(?:\n +batch: \d+)?(?=\n +steps:)", "pipeline:"),
     ("transaction", r"transacted: true", "transacted: false"),
     ("outbox", r"(?<=to: )\"?outbox:(\w+).*", r"direct:relay-\1"),
     ("outbox", OPTION.format("outbox"), ""),
