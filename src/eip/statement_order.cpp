@@ -39,8 +39,8 @@ Together allowed_by(const StepCall& earlier, const StepCall& later) {
 bool can_read_counts(const StepSpec& step) {
   const auto names_count = [](const OptionText& option) {
     const std::string text = ascii_lower(option.text + option.expression.text);
-    return option.expression.native || text.find("updatecount") != text.npos ||
-           text.find("headers}") != text.npos || text.starts_with("resource:");
+    return option.expression.native || text.find("updatecount") != std::string::npos ||
+           text.find("headers}") != std::string::npos || text.starts_with("resource:");
   };
   return step.function || is_among(step.name, {"process", "bean", "merge"}) ||
          step.find("aggregationStrategy") || step.find("variableReceive") ||

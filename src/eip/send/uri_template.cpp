@@ -17,7 +17,8 @@ namespace {
 constexpr const char* kNotInHosts = "/?#%@\\:";
 
 void append_escaped(std::string& out, std::string_view value, std::string_view separators) {
-  if (std::ranges::all_of(separators, [&](char c) { return value.find(c) == value.npos; })) {
+  if (std::ranges::all_of(separators,
+                          [&](char c) { return value.find(c) == std::string_view::npos; })) {
     out += value;
     return;
   }
