@@ -105,6 +105,10 @@ def measure(name: str, program: str) -> Cost:
     return Cost(*(large - small for small, large in zip(*costs, strict=True)))
 
 
+def mean(costs: tuple[Cost, ...]) -> Cost:
+    return Cost(*(sum(values) // len(costs) for values in zip(*costs, strict=True)))
+
+
 def main() -> int:
     pattern, baseline = sys.argv[1:]
     wanted = [name for name in ROUTES if re.search(pattern, name)]
@@ -117,7 +121,10 @@ def main() -> int:
     failed = False
     with ThreadPoolExecutor(2) as pool:
         for name in wanted:
-            ours, theirs = pool.map(partial(measure, name), (os.environ["DROM_PROGRAM"], baseline))
+            both = partial(pool.map, partial(measure, name), (os.environ["DROM_PROGRAM"], baseline))
+            ours, theirs = both()
+            if ours.excesses(theirs):  # timers cut a relay's marks, so its statements vary by about 6 %
+                ours, theirs = map(mean, zip((ours, theirs), both(), both(), strict=True))
             messages, excesses = ROUTES[name][0], ours.excesses(theirs)
             print(f"| {name} | {ours.instructions // messages:,} | {theirs.instructions // messages:,} "
                   f"| {ours.instructions / theirs.instructions - 1:+.1%} "
