@@ -123,7 +123,7 @@ def main() -> int:
         for name in wanted:
             both = partial(pool.map, partial(measure, name), (os.environ["DROM_PROGRAM"], baseline))
             ours, theirs = both()
-            if ours.excesses(theirs):  # timers cut a relay's marks, so its statements vary by about 6 %
+            if ours.excesses(theirs):  # timers cut a relay's marks, so its statements vary from run to run
                 ours, theirs = map(mean, zip((ours, theirs), both(), both(), strict=True))
             messages, excesses = ROUTES[name][0], ours.excesses(theirs)
             print(f"| {name} | {ours.instructions // messages:,} | {theirs.instructions // messages:,} "
