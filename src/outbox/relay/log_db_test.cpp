@@ -3,6 +3,7 @@
 #include "generated/plugins.hpp"
 #include "outbox/operate/outbox_work.hpp"
 #include "outbox/relay/log_mode_fixture.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "support/endpoints.hpp"
 
 namespace drom::outbox {
@@ -43,6 +44,31 @@ TEST_P(LogModeDb, ALargeBacklogIsReadInPagesAndCheckpointedWithin) {
   EXPECT_EQ(seen.size(), 20'000u);
   EXPECT_EQ(distinct().size(), 20'000u);
   expect_key_order();
+}
+
+TEST_P(LogModeDb, NeitherAPageNorTheStatusReadsTheWholeBacklog) {
+  insert_many(1, 100, 10);
+  run("ANALYZE outbox_x_log");
+  const auto plan_of = [&](const std::string& settings, const std::string& statement, List params) {
+    std::vector<sql::Command> commands;
+    commands.push_back({settings, {}});
+    commands.push_back({"EXPLAIN " + statement, std::move(params)});
+    const Result<std::vector<sql::Rows>> done = harness.run(database->execute_all(commands));
+    std::string plan = done ? "" : done.error().message();
+    if (done)
+      for (const List& row : done->back().rows) plan += row[0].to_text() + "\n";
+    return plan;
+  };
+  const LogStatements statements = make_log_statements(options.table);
+  for (const std::string& page : {statements.read_page, statements.read_small_page}) {
+    const std::string plan = plan_of(statements.planner, page, {0, "3:3:", "4:4:", 2000});
+    EXPECT_NE(plan.find("Merge Append"), std::string::npos) << plan;
+    EXPECT_EQ(plan.find("Sort  ("), std::string::npos) << plan;
+  }
+  const std::string plan = plan_of(kPostgresOutbox.follow_indexes(), statements.pending,
+                                   {"9", "{3}", "3:9:3", 0, Value(), 100});
+  EXPECT_NE(plan.find("Index Cond"), std::string::npos) << plan;
+  EXPECT_EQ(plan.find("Seq Scan"), std::string::npos) << plan;
 }
 
 TEST_P(LogModeDb, AWriterWakesTheRelayAndAnIdleRelayDoesNotSpin) {

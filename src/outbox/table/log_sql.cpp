@@ -108,8 +108,11 @@ RETURNING token, {identity})",
 }
 
 void add_keys(const std::string& table, LogStatements& out) {
-  // The tables are filled and emptied faster than statistics are gathered.
-  out.planner = "SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)";
+  // The tables are filled and emptied faster than statistics are gathered. With those of a small
+  // table, the server would sort the whole backlog for each page.
+  out.planner =
+      "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true), "
+      "set_config('jit', 'off', true)";
   // It steps from key to key, where DISTINCT would read all rows of each.
   out.held_keys = fill(
       R"(WITH RECURSIVE k(key) AS (
@@ -210,10 +213,13 @@ WHERE drom_bytes - drom_size < {bytes} ORDER BY id)",
       "UPDATE {table}_log SET xid = pg_current_xact_id() WHERE xid >= "
       "pg_snapshot_xmax(pg_current_snapshot())",
       {{"table", table}});
+  // With OR in place of UNION, only a bitmap scan could use the index, and that cannot stop early.
   out.pending = fill(
       R"(SELECT count(*), max({age}) FROM (
-  SELECT created_at FROM {table}_log WHERE (xid >= $1::text::xid8 OR xid = ANY($2::text::xid8[]))
-    AND NOT pg_visible_in_snapshot(xid, $3::text::pg_snapshot)
+  SELECT created_at FROM (
+    SELECT id, xid, created_at, available_at FROM {table}_log WHERE xid = ANY($2::text::xid8[])
+    UNION ALL SELECT id, xid, created_at, available_at FROM {table}_log WHERE xid >= $1::text::xid8) AS l
+  WHERE NOT pg_visible_in_snapshot(xid, $3::text::pg_snapshot)
     AND (id > $4::bigint OR $5::text IS NULL
       OR NOT pg_visible_in_snapshot(xid, $5::text::pg_snapshot))
     AND (available_at IS NULL OR available_at <= now())
