@@ -67,33 +67,48 @@ std::string mark_condition(const Syntax& syntax, const TableShape& shape) {
          is_leased(syntax, bucket_sql(syntax, shape, "")) + " AND " + was_read(syntax, shape, "");
 }
 
-void add_standard_mark(const Syntax& syntax, const TableShape& shape, SentPolicy sent,
-                       Statements& out) {
+std::string archive_copy(const Syntax& syntax, const TableShape& shape) {
+  const auto [insert, values] = archive_insert(syntax, shape, "");
+  return insert + " SELECT " + values + " FROM ";
+}
+
+// An archive takes one statement where the dialect can, else a copy before this delete.
+std::string mark_statement(const Syntax& syntax, const TableShape& shape, SentPolicy sent,
+                           const std::string& condition) {
   const std::string& table = shape.sql_table;
-  std::string where = " WHERE " + mark_condition(syntax, shape);
-  if (!shape.foreign() && sent != SentPolicy::archive)
-    where = " WHERE " + syntax.in_ids("id", "$1") + " AND status = 'due' AND " +
-            (shape.fenced ? is_leased(syntax, "bucket")
-                          : syntax.fill("$4{bigint} IS NOT NULL AND ") + on_same_server(syntax)) +
-            " AND " + was_read(syntax, shape, "");
   const std::string changes =
       shape.foreign() ? sent_changes(syntax, shape, "")
                       : "status = 'sent', sent_at = " + syntax.now() + ", next_attempt_at = NULL";
-  out.mark_sent =
+  std::string mark =
       (sent == SentPolicy::mark ? "UPDATE " + table + " SET " + changes : "DELETE FROM " + table) +
-      where;
-  if (sent != SentPolicy::archive) return;
-  // One statement where the dialect can, else a copy and a delete in the transaction of the mark.
-  const auto [insert, values] = archive_insert(syntax, shape, "");
-  const std::string copy = insert + " SELECT " + values + " FROM ";
-  if (syntax.writable_ctes)
-    out.mark_sent =
-        "WITH moved AS (" + out.mark_sent + syntax.returning("*") + ")\n" + copy + "moved";
-  else
-    out.copy_sent = copy + table + where;
+      " WHERE " + condition;
+  if (sent != SentPolicy::archive || !syntax.writable_ctes) return mark;
+  return "WITH moved AS (" + mark + syntax.returning("*") + ")\n" + archive_copy(syntax, shape) +
+         "moved";
+}
+
+void add_standard_mark(const Syntax& syntax, const TableShape& shape, SentPolicy sent,
+                       Statements& out) {
+  const std::string condition = mark_condition(syntax, shape);
+  out.mark_sent = shape.foreign() || sent == SentPolicy::archive
+                      ? mark_statement(syntax, shape, sent, condition)
+                      : own_mark_statement(syntax, shape, sent,
+                                           {syntax.in_ids("id", "$1"), is_leased(syntax, "bucket"),
+                                            was_read(syntax, shape, "")});
+  if (sent == SentPolicy::archive && !syntax.writable_ctes)
+    out.copy_sent = archive_copy(syntax, shape) + shape.sql_table + " WHERE " + condition;
 }
 
 }  // namespace
+
+std::string own_mark_statement(const Syntax& syntax, const TableShape& shape, SentPolicy sent,
+                               const MarkConditions& rows) {
+  const std::string ours =
+      shape.fenced ? rows.leased
+                   : syntax.fill("$4{bigint} IS NOT NULL AND ") + on_same_server(syntax);
+  return mark_statement(syntax, shape, sent,
+                        rows.named + " AND status = 'due' AND " + ours + " AND " + rows.unchanged);
+}
 
 Statements standard_statements(const Syntax& syntax, const TableShape& shape, SentPolicy sent,
                                const StandardParts& parts) {

@@ -27,6 +27,12 @@ struct StandardParts {
 };
 Statements standard_statements(const Syntax& syntax, const TableShape& shape, SentPolicy sent,
                                const StandardParts& parts);
+// Statements::mark_sent of our own table, for the rows that meet all three.
+struct MarkConditions {
+  std::string named, leased, unchanged;
+};
+std::string own_mark_statement(const Syntax& syntax, const TableShape& shape, SentPolicy sent,
+                               const MarkConditions& rows);
 std::string standard_rows_to_mark(const Syntax& syntax, const TableShape& shape);
 
 }  // namespace drom::outbox

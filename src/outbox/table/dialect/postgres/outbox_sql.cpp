@@ -19,19 +19,13 @@ struct RangeSql {
   std::string within, listed;
 };
 
-std::string mark_range_statement(std::string mark, const TableShape& shape) {
+std::string mark_range_statement(const TableShape& shape, SentPolicy sent) {
   const RangeSql range(shape, "", "$1", "$5");
-  for (const auto& [by_list, by_range] :
-       {std::pair(sql::kPostgres.in_ids("id", "$1"), range.within),
-        std::pair(was_read(sql::kPostgres, shape, ""), range.listed)})
-    mark.replace(mark.find(by_list), by_list.size(), by_range);
-  if (!shape.fenced) return mark;
   // A test of one bit, where each row would be compared with up to 64 buckets.
-  const std::string leased = sql::is_leased(sql::kPostgres, "");
-  const size_t at = mark.find(leased), column = mark.rfind(' ', at - 1) + 1;
-  return mark.replace(column, at + leased.size() - column,
-                      "((SELECT bit_or(1::bigint << b) FROM generate_series(0, 63) AS b WHERE b" +
-                          leased + ") >> bucket::integer & 1 <> 0)");
+  const std::string leased =
+      "((SELECT bit_or(1::bigint << b) FROM generate_series(0, 63) AS b WHERE " +
+      sql::is_leased(sql::kPostgres, "b") + ") >> bucket::integer & 1 <> 0)";
+  return own_mark_statement(sql::kPostgres, shape, sent, {range.within, leased, range.listed});
 }
 
 // No row looks for a blocker if the table has none.
@@ -88,7 +82,7 @@ Statements postgres_statements(const TableShape& shape, SentPolicy sent) {
   if (shape.foreign()) return out;
   out.read_ahead = read_ahead_statement(sql::kPostgres, shape, false);
   out.read_past_range = read_ahead_statement(sql::kPostgres, shape, true);
-  out.mark_range = mark_range_statement(out.mark_sent, shape);
+  out.mark_range = mark_range_statement(shape, sent);
   return out;
 }
 
