@@ -9,10 +9,11 @@
 namespace drom {
 namespace {
 
-bool starts_with_ignoring_case(std::string_view text, std::string_view prefix) {
+[[gnu::always_inline]] inline bool starts_with_ignoring_case(std::string_view text,
+                                                             std::string_view prefix) {
   // The first letter rules out most prefixes without a call.
   return text.size() >= prefix.size() && (text[0] | ' ') == (prefix[0] | ' ') &&
-         iequals(text.substr(0, prefix.size()), prefix);
+         (text.starts_with(prefix) || iequals(text.substr(0, prefix.size()), prefix));
 }
 
 }  // namespace
@@ -103,6 +104,7 @@ HeaderOrigin received_origin(std::string_view name) {
 }
 
 bool is_engine_header(std::string_view name) {
+#pragma GCC unroll 32  // each prefix is then a constant
   for (const std::string_view prefix : kReservedPrefixes)
     if (starts_with_ignoring_case(name, prefix)) return true;
   return false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/byte_scan.hpp"
 #include "sql/postgres/pg_values.hpp"
 
 namespace drom::capture {
@@ -56,8 +57,10 @@ std::string take_quoted(std::string_view& rest) {
   std::string out;
   size_t from = 1, at = 1;
   for (; at < rest.size(); ++at) {
-    if (rest[at] != '"' && rest[at] != '\\') continue;
-    if (at + 1 == rest.size() || (rest[at] == '"' && rest[at + 1] != '"')) break;
+    const auto is_special = [](auto c) { return (c == '"') | (c == '\\'); };
+    at = static_cast<size_t>(find_byte(&rest[at], rest.data() + rest.size(), is_special) -
+                             rest.data());
+    if (at + 1 >= rest.size() || (rest[at] == '"' && rest[at + 1] != '"')) break;
     out.append(rest, from, at - from);
     from = ++at;
   }

@@ -221,8 +221,10 @@ void ConsumerLink::send_reply(const Outgoing& reply) {
 }
 
 void ConsumerLink::read_all() {
+  // About 32 messages, so that the route begins while the rest of a prefetch is read.
+  constexpr int kFramesInTurn = 96;
   amqp_frame_t frame;
-  for (int i = 0; i < kFramesMax; ++i) {
+  for (int i = 0; i < kFramesInTurn; ++i) {
     const Connection::Read read = connection_->read(frame);
     if (read == Connection::Read::nothing) break;
     if (read == Connection::Read::refused && frame.channel == kReplyChannel) {
@@ -298,7 +300,8 @@ void ConsumerLink::post() {
   {
     const std::lock_guard lock(mutex_);
     was_empty = ready_.empty() && !failure_;
-    std::move(fresh_.begin(), fresh_.end(), std::back_inserter(ready_));
+    ready_.insert(ready_.end(), std::move_iterator(fresh_.begin()),
+                  std::move_iterator(fresh_.end()));
     if (broken_) {
       failure_ = broken_;
       // not_connected makes the engine close and reopen, whatever the broker's reason.

@@ -212,15 +212,15 @@ void ProducerLink::publish() {
 
 Result<void> ProducerLink::publish_one(Send send, bool parked) {
   const uint64_t id = send.id;
-  if (too_large(send.message)) {
+  if (too_large(*send.message)) {
     answer(id, Error(ErrorKind::rejected,
                      options_.uri + ": the message size " +
-                         std::to_string(send.message.body.raw().size()) +
+                         std::to_string(send.message->body.raw().size()) +
                          " is over the limit of the broker, " + std::to_string(size_max_),
                      "send less, or raise max_message_size of the broker"));
     return {};
   }
-  if (!connection_->fits(send.message)) {
+  if (!connection_->fits(*send.message)) {
     answer(id, Error(ErrorKind::data,
                      options_.uri + ": the headers do not fit into one frame of the broker",
                      "remove the large ones, or raise frame_max of the broker"));
@@ -236,18 +236,18 @@ Result<void> ProducerLink::publish_one(Send send, bool parked) {
       }
       listens_ = true;
     }
-    if (!requests_.emplace(*send.message.correlation_id, id).second) {
+    if (!requests_.emplace(*send.message->correlation_id, id).second) {
       answer(id, Error(ErrorKind::data, options_.uri +
                                             ": another request waits with the correlation id '" +
-                                            *send.message.correlation_id + "'"));
+                                            *send.message->correlation_id + "'"));
       return {};
     }
-    send.message.reply_to = kReplies;
+    send.message->reply_to = kReplies;
   }
   // The position in pending_ must match the broker's delivery tag.
   pending_.push_back({std::move(send), false, parked});
   connection_->publish(parked ? std::string_view() : options_.topology.exchange,
-                       pending_.back().send.message, options_.mandatory);
+                       *pending_.back().send.message, options_.mandatory);
   if (connection_->works()) return {};
   return connection_->error();
 }
@@ -319,7 +319,7 @@ void ProducerLink::confirm(uint64_t tag, bool multiple, bool taken) {
 
 void ProducerLink::end(Pending& pending, bool taken) {
   pending.ended = true;
-  const std::string& key = pending.send.message.routing_key;
+  const std::string& key = pending.send.message->routing_key;
   confirmed_ = confirmed_ || taken;
   if (taken && pending.unrouted == Unrouted::no && !pending.parked) routed_.routed(key);
   if (taken && refusing_) refusing_->takes_others = true;
@@ -333,10 +333,10 @@ void ProducerLink::end(Pending& pending, bool taken) {
     answer(pending.send.id, std::move(full));
   } else if (pending.unrouted == Unrouted::parked && !pending.parked) {
     Send copy = std::move(pending.send);
-    copy.message.headers.set("x-unroutable-exchange", Value(options_.topology.exchange));
-    copy.message.headers.set("x-unroutable-routing-key", Value(copy.message.routing_key));
-    copy.message.routing_key = options_.park_queue;
-    copy.message.expiration.reset();  // parked messages must not expire
+    copy.message->headers.set("x-unroutable-exchange", Value(options_.topology.exchange));
+    copy.message->headers.set("x-unroutable-routing-key", Value(copy.message->routing_key));
+    copy.message->routing_key = options_.park_queue;
+    copy.message->expiration.reset();  // parked messages must not expire
     Result<void> published = publish_one(std::move(copy), true);
     connection_->flush();
     if (!published) lose(published.error());
@@ -371,7 +371,7 @@ void ProducerLink::refuse(Error error) {
   for (Pending& pending : pending_)
     if (!pending.ended) open.push_back(&pending);
   const auto known = std::ranges::find_if(
-      open, [&](const Pending* pending) { return means(error, pending->send.message); });
+      open, [&](const Pending* pending) { return means(error, *pending->send.message); });
   if (known == open.end()) {
     if (open.size() == 1) {
       open.front()->ended = true;
@@ -383,7 +383,7 @@ void ProducerLink::refuse(Error error) {
     Pending& behind = **at;
     if (behind.parked) continue;
     behind.ended = true;
-    if (behind.send.request) requests_.erase(*behind.send.message.correlation_id);
+    if (behind.send.request) requests_.erase(*behind.send.message->correlation_id);
     queue_.push_front(std::move(behind.send));
   }
   if (const size_t limit = size_limit(error); limit != SIZE_MAX) {

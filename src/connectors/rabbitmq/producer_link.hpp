@@ -26,8 +26,8 @@ namespace drom::rabbitmq {
 
 struct Send {
   uint64_t id = 0;
-  Outgoing message;
-  bool request = false;  // a reply is wanted; message.correlation_id is set
+  std::unique_ptr<Outgoing> message;  // it passes five queues, and is slow to move
+  bool request = false;               // a reply is wanted; message.correlation_id is set
 };
 
 // Every Send gets exactly one Answer with `ended`: confirmed, or failed with `error`. A request

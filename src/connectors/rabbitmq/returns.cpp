@@ -12,7 +12,7 @@ ProducerLink::Pending* ProducerLink::find_returned(const Incoming& message) {
   for (Pending& pending : pending_) {
     if (pending.ended || pending.unrouted != Unrouted::no) continue;
     const size_t differences =
-        count_differences(pending.send.message, message.routing_key, properties, message.body);
+        count_differences(*pending.send.message, message.routing_key, properties, message.body);
     if (differences >= least) continue;
     found = &pending;
     least = differences;
@@ -37,10 +37,10 @@ void ProducerLink::take_returned(const Incoming& message) {
   // An unroutable request can never get a reply.
   const bool fails = found->send.request || options_.unroutable == Unroutable::fail;
   bool by_key = true;
-  if (fails || found->send.message.headers.find("x-delay")) {
+  if (fails || found->send.message->headers.find("x-delay")) {
     const Result<std::string> type = exchange_type();
     if (!type) return lose(type.error());
-    if (is_delayed(found->send.message, *type)) return;
+    if (is_delayed(*found->send.message, *type)) return;
     if (fails) found->returned = no_queue(options_, *type, message);
     by_key = *type != "headers";
   }

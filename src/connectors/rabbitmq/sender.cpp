@@ -111,9 +111,9 @@ void Sender::begin(Exchange& exchange, Flight& flight, const Scope& scope) {
   Send send;
   send.id = ++last_id_;
   send.request = exchange.pattern == ExchangePattern::in_out;
-  send.message = std::move(*message);
-  if (send.request && !send.message.correlation_id)
-    send.message.correlation_id = std::to_string(send.id);
+  send.message = std::make_unique<Outgoing>(std::move(*message));
+  if (send.request && !send.message->correlation_id)
+    send.message->correlation_id = std::to_string(send.id);
   slots_.emplace(send.id, Slot{&flight, &exchange, send.request});
   flight.ids.push_back(send.id);
   ++flight.left;

@@ -50,13 +50,11 @@ List to_row(const PGresult* answer, int r) {
   List row;
   row.reserve(static_cast<size_t>(columns));
   for (int c = 0; c < columns; ++c) {
-    if (PQgetisnull(answer, r, c)) {
+    const auto size = static_cast<size_t>(PQgetlength(answer, r, c));
+    if (size == 0 && PQgetisnull(answer, r, c))
       row.emplace_back();
-      continue;
-    }
-    const std::string_view text(PQgetvalue(answer, r, c),
-                                static_cast<size_t>(PQgetlength(answer, r, c)));
-    row.push_back(decode(text, PQftype(answer, c)));
+    else
+      row.push_back(decode({PQgetvalue(answer, r, c), size}, PQftype(answer, c)));
   }
   return row;
 }
