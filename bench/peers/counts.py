@@ -24,6 +24,7 @@ from results import require_equal
 from web import serve, wait_for_port
 
 SMALL, IDLE_MS = 1000, 60_000
+RELAY_BATCH = 20  # is full before a timer writes its marks, which would make the count depend on the machine
 # The window holds the backlog. A full one can pause the consumer, which then fetches records again.
 CONSUMER = f", window: 100000, maxPollRecords: {BATCH}"
 
@@ -77,7 +78,7 @@ def drain(run: Run, flow: Flow) -> None:
 
 
 def relay(run: Run, topic: Topic | None = None) -> None:
-    drain(run, flows.claimed(run.db, partial(Program, run.program, "run"), topic, f"&batchSize={BATCH}"))
+    drain(run, flows.claimed(run.db, partial(Program, run.program, "run"), topic, f"&batchSize={RELAY_BATCH}"))
 
 
 # How many messages more the large backlog has, and the route.
@@ -91,8 +92,8 @@ ROUTES: dict[str, tuple[int, Callable[[Run], None]]] = {
     "batch-postgres": (9000, lambda run: drain(run, flows.upserts(run.db, CONSUMER, batch=True))),
     "file-insert": (4000, lambda run: drain(run, flows.csv_inserts(run.db, idle_ms=IDLE_MS))),
     "poll": (1000, lambda run: drain(run, flows.polled(run.db, idle_ms=IDLE_MS))),
-    "claim-step": (30_000, relay),
-    "claim-kafka": (30_000, lambda run: relay(run, Topic())),
+    "claim-step": (5000, relay),
+    "claim-kafka": (5000, lambda run: relay(run, Topic())),
 }
 
 
