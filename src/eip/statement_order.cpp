@@ -35,13 +35,22 @@ Together allowed_by(const StepCall& earlier, const StepCall& later) {
   return later.use->written.empty() ? Together::all : Together::distinct_keys;  // after a look-up
 }
 
+// True unless the text shows that it reads no count. A script can compute the name of a header.
+bool names_count(const OptionText& option) {
+  const ExpressionSpec& expression = option.expression;
+  const std::string text = ascii_lower(option.text + expression.text);
+  const auto has = [&](std::string_view part) { return text.find(part) != std::string::npos; };
+  if (expression.native || has("updatecount") || text.starts_with("resource:") ||
+      expression.text.find("{{") != std::string::npos)
+    return true;
+  if (!is_among(expression.language, {"", "simple", "constant"})) return has("header");
+  for (size_t at = text.find("header"); at != std::string::npos; at = text.find("header", at + 1))
+    if (text.find('{', at) < text.find('}', at)) return true;
+  return has("headers}") || has("headers.size");
+}
+
 // NOLINTNEXTLINE(misc-no-recursion): as deep as the steps are nested
 bool can_read_counts(const StepSpec& step) {
-  const auto names_count = [](const OptionText& option) {
-    const std::string text = ascii_lower(option.text + option.expression.text);
-    return option.expression.native || text.find("updatecount") != std::string::npos ||
-           text.find("headers}") != std::string::npos || text.starts_with("resource:");
-  };
   return step.function || is_among(step.name, {"process", "bean", "merge"}) ||
          step.find("aggregationStrategy") || step.find("variableReceive") ||
          std::ranges::any_of(step.options, names_count) ||
@@ -63,11 +72,8 @@ class StepsInOrder final : public AsyncProcessor {
 
  private:
   size_t count(std::span<const Exchange> next) const {
-    std::unordered_set<std::string_view> keys;
-    for (const Exchange& one : next)
-      if (together_ != Together::distinct_keys || one.key.empty() || !keys.insert(one.key).second)
-        break;
-    return std::max<size_t>(keys.size(), 1);
+    if (together_ != Together::distinct_keys) return 1;
+    return std::max<size_t>(count_distinct_keys(next, Keyless::meets_all), 1);
   }
 
   async<> run_in_turn(Batch& batch, Scope& scope) {
@@ -123,6 +129,14 @@ class StepsInOrder final : public AsyncProcessor {
 
 }  // namespace
 
+size_t count_distinct_keys(std::span<const Exchange> next, Keyless keyless) {
+  std::unordered_set<std::string_view> keys;
+  const auto meets = [&](const Exchange& one) {
+    return one.key.empty() ? keyless == Keyless::meets_all : !keys.insert(one.key).second;
+  };
+  return static_cast<size_t>(std::ranges::find_if(next, meets) - next.begin());
+}
+
 std::unique_ptr<Pipeline> keeping_statement_order(std::unique_ptr<Pipeline> steps,
                                                   std::span<const StepSpec> specs,
                                                   std::span<const size_t> starts,
@@ -139,10 +153,13 @@ std::unique_ptr<Pipeline> keeping_statement_order(std::unique_ptr<Pipeline> step
     calls.push_back({call, use});
   }
   // A split or a choice would cut the batch into small round trips.
-  const auto cuts = [](const StepSpec& one) {
-    return is_among(one.name, {"split", "choice", "filter"});
+  const auto cuts = [&](const StepSpec& one) {
+    const StepTraits traits = traits_of(one, context.registry());
+    return traits.chooses || traits.role == StepRole::splits;
   };
-  const auto is_inbox = [](const StepSpec& one) { return one.name == "idempotentConsumer"; };
+  const auto is_inbox = [&](const StepSpec& one) {
+    return traits_of(one, context.registry()).marks_duplicates;
+  };
   const bool gathers = queues && !calls.empty() && std::ranges::any_of(specs, cuts) &&
                        std::ranges::none_of(specs, is_inbox);
   Together together = gathers ? Together::none : Together::all;

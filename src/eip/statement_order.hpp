@@ -9,6 +9,10 @@
 
 namespace drom {
 
+enum class Keyless : uint8_t { meets_none, meets_all };
+// The number of exchanges before the first that repeats a key.
+size_t count_distinct_keys(std::span<const Exchange> next, Keyless keyless);
+
 // `starts` has RouteGraph::next_call() from before each of the steps, which were just built.
 std::unique_ptr<Pipeline> keeping_statement_order(std::unique_ptr<Pipeline> steps,
                                                   std::span<const StepSpec> specs,

@@ -102,7 +102,9 @@ void RouteGraph::finish() {
   }
   const Bits facts = pass_to_callers(
       [](const Route& route) {
-        return (route.downstream.opens_unit ? 1U : 0U) | (route.downstream.splits_stream ? 2U : 0U);
+        return (route.downstream.opens_unit ? 1U : 0U) |
+               (route.downstream.splits_stream ? 2U : 0U) |
+               (route.downstream.shares_unit ? 4U : 0U);
       },
       [this](size_t i, const Route& called) {
         const Call& call = calls_[i];
@@ -110,7 +112,8 @@ void RouteGraph::finish() {
                (call.kind == Call::Kind::written || call.kind == Call::Kind::computed);
       });
   for (auto& [id, route] : routes_)
-    route.downstream = {(facts.at(&route) & 1U) != 0, (facts.at(&route) & 2U) != 0};
+    route.downstream = {(facts.at(&route) & 1U) != 0, (facts.at(&route) & 2U) != 0,
+                        (facts.at(&route) & 4U) != 0};
 }
 
 RouteGraph::Bits RouteGraph::pass_to_callers(

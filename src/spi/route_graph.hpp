@@ -25,6 +25,7 @@ struct Upstream {
 struct Downstream {
   bool opens_unit = false;
   bool splits_stream = false;
+  bool shares_unit = false;  // several messages can run in one
 };
 
 // Where a step stands among the sends of its route.

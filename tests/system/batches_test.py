@@ -99,6 +99,13 @@ class Sqlite(unittest.TestCase):
         self.load(f"{BATCH}, {split(f'{insert}, {known}')}", statements=["INSERT INTO items (id) VALUES (3), (24), (25), (698)"])
         self.assertEqual(self.ids("notes"), [3, 24, 25, 698])
 
+    def test_a_count_is_there_for_a_computed_header_name(self):
+        note = 'to: "sql:INSERT INTO notes VALUES (:#id, :#${variable.n})"'
+        for read in ('simple: "${header.CamelSqlUpdate${variable.n}}"', """jq: 'header("CamelSqlUpdate" + "Count")'"""):
+            steps = f"setVariable: {{ name: n, constant: Count }}, {INSERT}, setVariable: {{ name: n, {read} }}, {note}"
+            self.load(f"{BATCH}, {split(steps)}")
+            self.assertEqual(self.db.count("notes WHERE note = '1'"), ROWS, read)
+
     def test_a_part_reads_what_the_one_before_has_written(self):
         for table in ("notes", "seen"):
             steps = (f'to: "sql:SELECT id FROM {table}?outputType=SelectOne&outputHeader=n", '
@@ -184,14 +191,27 @@ class Postgres(Sqlite):
                                    (f"transacted: {{}}, {INSERT}", "into the block", "batch: 500")):
             self.prepare(POLL.replace("300", "0") % steps, "INSERT INTO work SELECT generate_series(1, 100000), 'tea'",
                          "ALTER TABLE items ADD CHECK (pg_sleep(0.002) IS NOT NULL)")
-            node = Node(self.db, ["--management-port", "0"])
+            self.expect_advice(f"write this {place}", "9:13", line)
 
-            def limits(node=node):
-                ran = subprocess.run([PROGRAM, "status", "--json", "--process", str(node.process.pid)], capture_output=True, check=False)
-                return [one.partition("write this ")[2] for one in json.loads(ran.stdout or "{}").get("limitedBy", ())]
+    def test_status_advises_a_block_around_the_split_of_small_messages(self):
+        self.prepare(f'- from:\n    uri: outbox:in\n    steps: [unmarshal: {{ json: {{}} }}, {split(INSERT)}]',
+                     "ALTER TABLE items ADD CHECK (pg_sleep(0.002) IS NOT NULL)")
+        fill = ("INSERT INTO outbox_in (payload) SELECT json_build_array(json_build_object('id', n, 'name', 'tea')) "
+                "FROM generate_series(1, 30000) AS n")
+        self.expect_advice("with all parts of a message committed or none, write this before the step", "3:38",
+                           "- transacted: { batch: 500 }", fill)
 
-            until_equal(limits, [f"{place} at {os.fspath(self.db.folder)}/routes.yaml:9:13:\n    {line}"], pause=0.2)
-            node.kill()
+    def expect_advice(self, words, position, line, fill="SELECT 1"):
+        node = Node(self.db, ["--management-port", "0"])
+        until(lambda: "running: " in self.db.log(), "the start")
+        self.db.sql(fill)
+
+        def limits():
+            ran = subprocess.run([PROGRAM, "status", "--json", "--process", str(node.process.pid)], capture_output=True, check=False)
+            return [one.partition("To share them, ")[2] for one in json.loads(ran.stdout or "{}").get("limitedBy", ())]
+
+        until_equal(limits, [f"{words} at {os.fspath(self.db.folder)}/routes.yaml:{position}:\n    {line}"], pause=0.2)
+        node.kill()
 
 
 if __name__ == "__main__":

@@ -72,6 +72,19 @@ class Shared(Case):
         self.db.sql("DROP TRIGGER refuse")
         self.assertEqual(self.arrivals(), list(range(EVENTS)))
 
+    def test_a_failed_send_without_a_key_warns_of_the_order(self):
+        brokers = self.server("KAFKA")
+        for suffix in ("", "a"):
+            make_topic(self.name + suffix)
+        reads = f"?brokers={brokers}&autoOffsetReset=earliest&groupId={self.name}"
+        self.start(f"""to: "kafka:{self.name}?brokers={brokers}"]
+- from:
+    uri: "kafka:{self.name}{reads}1"
+    steps: [toD: "kafka:{self.name}${{header.eventType}}?brokers={brokers}" """,
+                   f"kafka:{self.name}a{reads}", kind="CASE n WHEN 40 THEN 'no name' ELSE 'a' END")
+        until(lambda: self.db.log().count("tried again in place") > 1, "two failures")
+        self.assertEqual(self.db.log().count("later ones can overtake it"), 1)
+
     def test_routing_keys_that_lead_to_one_queue(self):
         address = urllib.parse.urlsplit(self.server("RABBITMQ")).netloc.rpartition("@")[2]
         uri = f"rabbitmq:{self.name}?addresses={address}&exchangeType=fanout"

@@ -209,7 +209,7 @@ class KafkaConsumer final : public Consumer,
       // Records without a key are ordered by partition if they can run at once or in a batch.
       // Transactions always are, because they commit consecutive offsets.
       const bool transactional = transactions_->wanted();
-      if (transactional || (exchange.key.empty() && (options_.consumers > 1 || route_.opens_unit)))
+      if (transactional || (exchange.key.empty() && (options_.consumers > 1 || route_.shares_unit)))
         exchange.sequence = std::string(1, '\0') + std::to_string(one.partition);
       if (transactional) give_ticket(exchange, {one.handle});
     }

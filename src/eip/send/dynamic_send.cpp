@@ -85,7 +85,7 @@ class DynamicSend final : public AsyncProcessor {
 
   async<> run(Batch& batch, Scope& scope) override {
     if (!pipelines() || route_.concurrency == 0) return send_each(batch, scope);
-    return is_late(batch.front()) ? TargetRuns::resume(batch) : send_at_once(batch, scope);
+    return is_late(batch.front()) ? resume(batch, scope) : send_at_once(batch, scope);
   }
 
  private:
@@ -152,6 +152,25 @@ class DynamicSend final : public AsyncProcessor {
     }
     turn.release();
     co_await all->finish(batch);
+    warn_of_overtaking(batch, scope);
+  }
+
+  async<> resume(Batch& batch, Scope& scope) {
+    co_await TargetRuns::resume(batch);
+    warn_of_overtaking(batch, scope);
+  }
+
+  // The author of a route with one consumer can expect one send after the other.
+  void warn_of_overtaking(const Batch& batch, const Scope& scope) {
+    const auto falls_behind = [](const Exchange& one) {
+      return one.failed() && one.key.empty() && one.ordered_by().empty();
+    };
+    if (route_.concurrency > 1 || told_of_order_ || std::ranges::none_of(batch, falls_behind))
+      return;
+    told_of_order_ = true;
+    scope.log.warn(scope.route,
+                   "a message without a key has failed at toD, and later ones can overtake it "
+                   "(if their order matters, write `pattern: InOnly` at the step)");
   }
 
   // Empty if the exchange has failed.
@@ -211,7 +230,7 @@ class DynamicSend final : public AsyncProcessor {
   SendMeter meter_;  // keyed by the template: computed URIs are unbounded
   const RouteGraph::Route& route_;
   OnlySend& only_send_;
-  bool has_sent_ = false;
+  bool has_sent_ = false, told_of_order_ = false;
   TaskGroup& tasks_;
   std::shared_ptr<Gate> turns_, permits_;
   std::shared_ptr<InCallOrder> in_order_ = std::make_shared<InCallOrder>();

@@ -406,6 +406,7 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
   const sql::BatchBlock outer = std::exchange(block, {.size = batch});
   std::unique_ptr<Pipeline> children = context.parts().pipeline(spec.steps, unit_of(ref));
   block = outer;
+  if (batch > 1) RouteGraph::current(context).downstream.shares_unit = true;
   const BatchRules rules = BatchRules::of(batch, first_call, context);
   std::vector<std::string> known;
   for (const PropagationName& entry : kPropagationNames) {

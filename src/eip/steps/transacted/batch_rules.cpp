@@ -1,7 +1,8 @@
 #include "eip/steps/transacted/batch_rules.hpp"
 
-#include <unordered_set>
+#include <algorithm>
 
+#include "eip/statement_order.hpp"
 #include "spi/load/send_targets.hpp"
 
 namespace drom {
@@ -21,15 +22,13 @@ BatchRules BatchRules::of(size_t size, size_t first_call, BuildContext& context)
 
 size_t BatchRules::count(std::span<const Exchange> next, size_t most,
                          const std::set<std::string>& failed_keys) const {
-  std::unordered_set<std::string_view> keys;
-  size_t out = 0;
-  for (; out < std::min(most, next.size()); ++out) {
-    const Exchange& one = next[out];
-    // A stream could not be read again after a rollback.
-    if (one.message.stream || failed_keys.contains(one.ordered_by())) break;
-    if (distinct_keys && !one.key.empty() && !keys.insert(one.key).second) break;
-  }
-  return std::max<size_t>(out, 1);
+  next = next.first(std::min(most, next.size()));
+  if (distinct_keys) next = next.first(count_distinct_keys(next, Keyless::meets_none));
+  // A stream could not be read again after a rollback.
+  const auto alone = std::ranges::find_if(next, [&](const Exchange& one) {
+    return one.message.stream || failed_keys.contains(one.ordered_by());
+  });
+  return std::max<size_t>(static_cast<size_t>(alone - next.begin()), 1);
 }
 
 }  // namespace drom
