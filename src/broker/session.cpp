@@ -190,6 +190,11 @@ Backlog::Taken Session::take(size_t max) {
   if (taken.numbers.empty()) return taken;
   target.went(taken.numbers.size());
   const Delivery& first = *items_.at(taken.numbers.front()).delivery;
+  if (allowed != SIZE_MAX && first.failures == 0 && first.key.empty() &&
+      parts_.options.concurrent == 1 && !std::exchange(source_->warned_of_probes, true))
+    warn(
+        "later messages probe the failing target, so one without a key can overtake those that have failed "
+        "(if their order matters, let the error handler redeliver until the target is back)");
   if (!is_suspect(first)) return taken;
   suspect_ = Suspect{taken.numbers.front()};
   return admit_suspect();

@@ -394,11 +394,17 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overla
       waited = true;
     }
     place_errors(running, steps[at], scope.route);
+    std::optional<FailedKeys> keys;  // an outage fails several, and a redelivery must not overtake
     for (size_t i = 0; policy && i < running.size(); ++i) {
       if (!running[i].failed() || running[i].error_exhausted) continue;
       if (Handling::is_left_to_caller(running[i])) continue;
+      if (keys && keys->is_behind(running[i])) {
+        hold_back(running[i]);
+        continue;
+      }
       const Exchange* copy = before.empty() ? nullptr : &before[i];
       co_await policy->handle(running[i], copy, steps[at], scope);
+      if (keyed) (keys ? *keys : keys.emplace()).note(running[i]);
       waited = true;
     }
     if (part) part->put_back(batch);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/route_call.hpp"
 #include "sql/tokens.hpp"
 
@@ -19,6 +20,11 @@ TableUse TableUse::of(std::string_view statement, const Syntax& syntax) {
   const std::vector<std::string_view> tokens = sql_tokens(statement, &syntax);
   TableUse out;
   for (const std::string_view token : tokens) out.names.insert(unqualified_word(token));
+  out.opaque = out.ends_deferral = begins_with(tokens, "set constraints all immediate");
+  if (out.ends_deferral) return out;
+  const SessionState::Kind state = syntax.state_left(tokens).kind;
+  out.leaves_state = (state != SessionState::Kind::none && state != SessionState::Kind::unseen) ||
+                     begins_with(tokens, "set") || begins_with(tokens, "pragma");
   out.opaque = has_words(
       tokens,
       "@|lastval|currval|last_insert_id|last_insert_rowid|scope_identity|row_count|changes|set_config");

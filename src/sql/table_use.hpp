@@ -7,6 +7,7 @@
 
 namespace drom::sql {
 
+class Database;
 struct Syntax;
 
 struct TableUse {
@@ -16,9 +17,12 @@ struct TableUse {
 
   std::set<std::string> names = {};  // all its words, in lower case and without a schema
   std::string written = {};          // the table that it changes
-  bool opaque = false;      // it can depend on any statement, as a procedure or lastval() does
-  bool is_own = false;      // a table of the engine, which no trigger or key connects with others
-  bool has_result = false;  // which can still fail its message
+  bool opaque = false;        // it can depend on any statement, as a procedure or lastval() does
+  bool is_own = false;        // a table of the engine, which no trigger or key connects with others
+  bool has_result = false;    // which can still fail its message
+  bool leaves_state = false;  // such as a setting, which the rest of its transaction sees
+  bool ends_deferral = false;   // it makes all constraints immediate
+  Database* changes = nullptr;  // set by a step that can write to the user's tables
 };
 
 // A Producer whose exchanges share a round trip if they share a transaction. It reports a failure

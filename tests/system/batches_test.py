@@ -16,6 +16,8 @@ TABLES = ["CREATE TABLE items (id integer PRIMARY KEY, name varchar(20) CHECK (n
 BATCH = "transacted: { batch: 200 }"
 INSERT = 'to: "sql:INSERT INTO items VALUES (:#id, :#name)"'
 NOTE = 'to: "sql:INSERT INTO notes VALUES (:#${exchangeProperty.CamelSplitIndex}, :#${exception.message})"'
+TREE = "CREATE TABLE tree (id integer PRIMARY KEY, parent integer REFERENCES tree DEFERRABLE INITIALLY DEFERRED)"
+LINK = 'to: "sql:INSERT INTO tree VALUES (:#id, CASE :#name WHEN \'tea 20\' THEN 21 END)"'
 FILE = """
 - from:
     uri: "file:{{in}}?initialDelay=0&delay=20&move=done&moveFailed=failed"
@@ -128,6 +130,13 @@ class Sqlite(unittest.TestCase):
         self.assertIn("/to2 ('a.csv', part 333)", self.db.log())
         self.assertEqual(self.ids("notes"), [])
 
+    def test_a_later_part_does_not_satisfy_a_deferred_constraint(self):
+        if self.kind == "mysql":
+            self.skipTest("it has no deferred constraints")
+        self.load(split(f"{BATCH}, {LINK}"), statements=[TREE])
+        self.assertEqual(self.ids("tree"), [n for n in range(ROWS) if n != 20])
+        self.assertEqual(self.db.log().count("a deferred constraint of table tree"), 1)
+
     def test_no_row_overtakes_a_redelivery(self):
         once = "validate: { simple: \"${body[name]} == 'tea' || ${header.CamelRedelivered} == true\" }"
         policy = "redeliveryPolicy: { maximumRedeliveries: 1, redeliveryDelay: 1 }"
@@ -176,6 +185,48 @@ class Postgres(Sqlite):
             until_equal(lambda: self.ids("work WHERE state IS NULL"), [], pause=0.1)
             self.assertEqual((self.commits("items"), self.commits("work")), (commits, commits))
 
+    def test_constraints_that_the_block_makes_immediate_allow_batches(self):
+        self.load(split(f"{BATCH}, to: 'sql:SET CONSTRAINTS ALL IMMEDIATE', {LINK}"), statements=[TREE])
+        self.assertEqual(self.ids("tree"), [n for n in range(ROWS) if n != 20])
+        self.assertLess(self.commits("tree"), 15)
+
+    def test_a_setting_ends_with_its_message(self):
+        sets = 'filter: { simple: "${body[id]} == 10", steps: [to: "sql:SET LOCAL app.name = admin"] }'
+        self.poll(f"""{BATCH}, {sets}, to: "sql:INSERT INTO items VALUES (:#id, current_setting('app.name', true))" """)
+        until_equal(lambda: self.db.count("items"), ROWS, pause=0.1)
+        self.assertEqual(self.ids("items WHERE name = 'admin'"), [10])
+        self.assertIn("one would see the setting", self.db.log())
+
+    def test_no_message_is_repeated_behind_one_whose_commit_stays_lost(self):
+        handler = "\n- errorHandler: { defaultErrorHandler: { redeliveryPolicy: { maximumRedeliveries: 1, redeliveryDelay: 1 } } }"
+        # The view hides the deferred trigger, which ends the session at two commits.
+        self.prepare(handler + f'\n- from: {{ uri: "outbox:in", steps: [{BATCH}, to: "sql:INSERT INTO v VALUES (:#${{body}})"] }}',
+                     "CREATE TABLE got (n text, id serial); CREATE VIEW v AS SELECT n FROM got; CREATE SEQUENCE ends",
+                     "CREATE FUNCTION die() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF nextval('ends') < 3 THEN "
+                     "PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(9); END IF; RETURN NULL; END $$",
+                     "CREATE CONSTRAINT TRIGGER die AFTER INSERT ON got INITIALLY DEFERRED FOR EACH ROW WHEN (new.n = '10') "
+                     "EXECUTE FUNCTION die()")
+        Node(self.db)
+        until(lambda: "running: " in self.db.log(), "the start")
+        self.db.sql("INSERT INTO outbox_in (key, payload) SELECT 'k', generate_series(0, 14)")
+        until_equal(lambda: self.db.count("outbox_in WHERE status = 'sent'"), 15, pause=0.1)
+        self.assertEqual([int(n) for n, in self.db.sql("SELECT n FROM got ORDER BY id")], list(range(15)))
+
+    def test_the_marks_of_committed_rows_outlast_an_outage(self):
+        self.prepare(POLL % f'{BATCH}, to: "sql:INSERT INTO notes VALUES (:#id)"', "INSERT INTO work SELECT generate_series(0, 249)",
+                     "CREATE SEQUENCE once; ALTER TABLE notes ADD CHECK (CASE WHEN id <> 220 THEN true WHEN nextval('once') > 1 THEN true "
+                     "ELSE pg_sleep(600) IS NULL END)")
+        name = self.db.sql("SELECT current_database()")[0][0]
+        Node(self.db)
+        until(lambda: self.db.count("once WHERE is_called"), "the second batch", pause=0.1)
+        server = ["psql", "-Xq", "-d", os.environ["DROM_TEST_POSTGRES"], "-c"]
+        subprocess.check_output([*server, f"ALTER DATABASE {name} ALLOW_CONNECTIONS false",
+                                 "-c", f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{name}'"])
+        until(lambda: "onConsume waits" in self.db.log(), "the outage")
+        subprocess.check_output([*server, f"ALTER DATABASE {name} ALLOW_CONNECTIONS true"])
+        until_equal(lambda: self.ids("work WHERE state IS NULL"), [], pause=0.1)
+        self.assertEqual(self.ids("notes"), list(range(250)))
+
     def test_a_query_before_the_block_sees_the_row_before(self):
         self.poll(f'to: "sql:SELECT count(*) FROM notes?outputType=SelectOne", {BATCH}, to: "sql:INSERT INTO notes VALUES (:#${{body}})"')
         until_equal(lambda: self.ids("notes"), list(range(ROWS)), pause=0.1)
@@ -194,11 +245,11 @@ class Postgres(Sqlite):
             self.expect_advice(f"write this {place}", "9:13", line)
 
     def test_status_advises_a_block_around_the_split_of_small_messages(self):
-        self.prepare(f'- from:\n    uri: outbox:in\n    steps: [unmarshal: {{ json: {{}} }}, {split(INSERT)}]',
+        self.prepare(f'\n- from:\n    uri: outbox:in\n    steps: [unmarshal: {{ json: {{}} }}, {split(INSERT)}]',
                      "ALTER TABLE items ADD CHECK (pg_sleep(0.002) IS NOT NULL)")
         fill = ("INSERT INTO outbox_in (payload) SELECT json_build_array(json_build_object('id', n, 'name', 'tea')) "
                 "FROM generate_series(1, 30000) AS n")
-        self.expect_advice("with all parts of a message committed or none, write this before the step", "3:38",
+        self.expect_advice("with all parts of a message committed or none, write this before the step", "4:38",
                            "- transacted: { batch: 500 }", fill)
 
     def expect_advice(self, words, position, line, fill="SELECT 1"):

@@ -23,6 +23,7 @@ namespace {
 int64_t id_of(const Value& row) { return message_number(row.to_text()); }
 
 constexpr size_t kLargePollBytes = 64 << 20;
+constexpr milliseconds kMarkRetry{250};
 constexpr size_t kRowsTogetherMax = 10'000;
 constexpr size_t kBytesTogetherMax = 8 << 20;
 
@@ -130,6 +131,9 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   }
 
   async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    if (options_.on_consume && std::ranges::count(receipts, Outcome::done, &Receipt::outcome) > 0 &&
+        receipts.size() > 1)
+      co_await await_database();
     Result<void> out;
     for (size_t i = 0, tried = 0; i < receipts.size(); ++i) {
       Receipt& receipt = receipts[i];
@@ -180,6 +184,17 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   bool has_backlog() const {
     return !options_.names_schedule && marked_ > 0 && marked_ == total_ && !repeats_->repeats() &&
            (total_ == options_.messages_per_poll_max || is_limited_to(options_.query, found_));
+  }
+
+  // Without their marks, all rows that were done before an outage would run again.
+  async<> await_database() {
+    for (bool first = true; !schedule_.stopped(); first = false) {
+      const Result<sql::Rows> answer = co_await s_.database.execute("SELECT 1", List());
+      if (answer || answer.error().kind != ErrorKind::not_connected) break;
+      if (first)
+        s_.log.warn(options_.uri, "onConsume waits for the database: " + answer.error().what);
+      co_await s_.clock.sleep(kMarkRetry);
+    }
   }
 
   // Runs onConsume in one transaction for the rows at the front that are done, and returns their number.

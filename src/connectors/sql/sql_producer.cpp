@@ -27,6 +27,7 @@ class SqlProducer final : public Producer, public HasSendTraits, public sql::Use
     sql::TableUse out =
         sql::TableUse::of(options_.query.fixed, sql::Syntax::of(database_.dialect()));
     out.has_result |= options_.needs_row || options_.batch;
+    if (out.opaque || !out.written.empty()) out.changes = &database_;
     return out;
   }
   async<> run(Batch& batch, Scope& scope) override {

@@ -16,6 +16,7 @@
 #include "eip/rollback_mark.hpp"
 #include "eip/send/deferred_send.hpp"
 #include "eip/steps/transacted/batch_rules.hpp"
+#include "eip/steps/transacted/sharing_check.hpp"
 #include "eip/steps/transacted/unit_deadline.hpp"
 #include "machines/batch_cutter.hpp"
 #include "model/error_place.hpp"
@@ -76,6 +77,7 @@ class Transacted final : public AsyncProcessor {
     Propagation propagation;
     Isolation isolation;
     BatchRules batch;
+    SharingCheck sharing;
     bool streams;
   };
   Transacted(Options options, std::unique_ptr<AsyncProcessor> children, sql::BlockPlan plan,
@@ -83,6 +85,7 @@ class Transacted final : public AsyncProcessor {
       : propagation_(options.propagation),
         isolation_(options.isolation),
         batch_(options.batch),
+        sharing_(std::move(options.sharing)),
         streams_(options.streams),
         children_(std::move(children)),
         plan_(std::move(plan)),
@@ -96,54 +99,64 @@ class Transacted final : public AsyncProcessor {
   async<> run(Batch& batch, Scope& scope) override {
     if (batch_.size == 1 || batch.size() == 1 || batch.front().unit) {
       for (Exchange& exchange : batch) co_await run_alone(exchange, scope);
-    } else if (const auto parts = attached<PartsOfSplit>(batch.front())) {
-      parts->suspect = co_await run_together(batch, scope);
-      if (parts->suspect) std::ranges::for_each(batch, &Exchange::stop);
-    } else {
-      co_await run_in_batches(batch, scope);
+      co_return;
     }
+    const bool shares = co_await sharing_.allows(scope);
+    const auto parts = attached<PartsOfSplit>(batch.front());
+    if (!parts) co_return co_await run_in_batches(batch, shares ? batch_.size : 1, scope);
+    Batch before;
+    parts->suspect = 0;
+    if (shares) parts->suspect = co_await run_together(batch, before, scope);
+    if (parts->suspect) std::ranges::for_each(batch, &Exchange::stop);
   }
 
  private:
   // A bad message ends up in a transaction of its own, and so fails alone.
-  async<> run_in_batches(std::span<Exchange> rest, Scope& scope) {
-    BatchCutter cutter(batch_.size);
+  async<> run_in_batches(std::span<Exchange> rest, size_t size, Scope& scope) {
+    BatchCutter cutter(size);
     std::set<std::string> undone;  // keys of messages that failed: their later ones must wait
     while (!rest.empty()) {
       const std::span<Exchange> some = rest.first(batch_.count(rest, cutter.next(), undone));
+      Batch before;
       if (undone.contains(some.front().ordered_by())) {
         some.front().fail(behind_failure());
       } else if (some.size() == 1) {
-        const bool well = co_await run_with_handler(some.front(), scope);
-        cutter.ended(1, well);
+        before.push_back(some.front().copy());
+        co_await run_alone(some.front(), scope);
+        cutter.ended(1, !some.front().failed());
       } else {
-        const std::optional<size_t> suspect = co_await run_together(some, scope);
+        const std::optional<size_t> suspect = co_await run_together(some, before, scope);
         if (suspect) {
           cutter.rolled_back(*suspect);
           continue;
         }
         cutter.ended(some.size(), true);
       }
-      for (const Exchange& one : some)
+      // Several have failed if their commit or their sends got no answer.
+      for (size_t i = 0; i < before.size(); ++i) {
+        Exchange& one = some[i];
+        if (!one.failed()) continue;
+        if (undone.contains(one.ordered_by()))
+          hold_back(one);
+        else
+          co_await handle_failure(one, before[i], scope);
         if (one.failed() && !one.ordered_by().empty()) undone.insert(one.ordered_by());
+      }
       rest = rest.subspan(some.size());
     }
   }
 
   // The error policy would see the failure only after the whole batch, whose later messages would then
-  // overtake a redelivery. False if the first attempt has failed.
-  async<bool> run_with_handler(Exchange& exchange, Scope& scope) {
+  // overtake a redelivery.
+  async<> handle_failure(Exchange& exchange, const Exchange& before, Scope& scope) {
     struct Again final : AsyncProcessor {
       explicit Again(Transacted& own) : block(own) {}
       bool takes_streams() const override { return block.takes_streams(); }
       async<> run(Batch& batch, Scope& inner) override { return block.run(batch, inner); }
       Transacted& block;
     };
-    const Exchange before = exchange.copy();
-    co_await run_alone(exchange, scope);
-    if (!exchange.failed()) co_return true;
     if (!scope.errors || exchange.error_exhausted || Handling::is_left_to_caller(exchange))
-      co_return false;
+      co_return;
     if (!again_.waiting) {
       again_ = Step(std::make_unique<Again>(*this));
       again_.id = scope.step;
@@ -152,11 +165,12 @@ class Transacted final : public AsyncProcessor {
     place_error(exchange, scope.route, again_.id, ErrorAuthor::engine);
     co_await scope.errors->handle(exchange, scope.errors->redelivers() ? &before : nullptr, again_,
                                   scope);
-    co_return false;
   }
 
   // One transaction for all. If it rolls back, they are unchanged, and the result names a suspect.
-  async<std::optional<size_t>> run_together(std::span<Exchange> members, Scope& scope) {
+  // If some fail although it can have committed, `before` gets all as they came.
+  async<std::optional<size_t>> run_together(std::span<Exchange> members, Batch& before,
+                                            Scope& scope) {
     Batch batch;
     batch.reserve(members.size());
     for (const Exchange& exchange : members) batch.push_back(exchange.copy());
@@ -165,6 +179,8 @@ class Transacted final : public AsyncProcessor {
     const bool done = co_await commit_together(batch, scope);
     if (done) {
       if (batch_.sends) std::ranges::for_each(batch, detach<BatchMember>);
+      if (std::ranges::any_of(batch, &Exchange::failed))
+        std::ranges::move(members, std::back_inserter(before));
       std::ranges::move(batch, members.begin());
       co_return std::nullopt;
     }
@@ -291,6 +307,7 @@ class Transacted final : public AsyncProcessor {
   Propagation propagation_;
   Isolation isolation_;
   BatchRules batch_;
+  SharingCheck sharing_;
   bool streams_;
   std::unique_ptr<AsyncProcessor> children_;
   sql::BlockPlan plan_;
@@ -428,10 +445,13 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
       context.diagnostics().error("E0505", config.where("ref"),
                                   "this block runs without a transaction",
                                   "remove `timeout` and `isolation`");
-    const Transacted::Options options{.propagation = entry.propagation,
-                                      .isolation = isolation_of(config.text("isolation")),
-                                      .batch = rules,
-                                      .streams = has_streaming_split(spec, context.registry())};
+    const Transacted::Options options{
+        .propagation = entry.propagation,
+        .isolation = isolation_of(config.text("isolation")),
+        .batch = rules,
+        .sharing = SharingCheck(batch > 1 ? RouteGraph::of(context).calls().subspan(first_call)
+                                          : std::span<RouteGraph::Call>()),
+        .streams = has_streaming_split(spec, context.registry())};
     return Step(std::make_unique<Transacted>(
         options, with_deadline(std::move(children), config.duration("timeout")),
         sql::BlockPlan(spec.steps, first_call, context), RouteUnits::of(context.io()),

@@ -4,6 +4,7 @@
 
 #include "observe/timed_producer.hpp"
 #include "spi/step_support.hpp"
+#include "sql/table_use.hpp"
 
 namespace drom {
 namespace {
@@ -43,6 +44,8 @@ bool fit_into_transaction(std::span<const RouteGraph::Call> calls) {
     has_sent |= own.empty();
     if (own.empty() && call.deferred.empty()) return false;
     if (own.empty()) continue;
+    const auto* const user = interface_of<sql::UsesTables>(*call.producer);
+    if (user && user->table_use().leaves_state) return false;
     if (data_source.empty()) data_source = own;
     if (own != data_source || !call.producer->takes_batches() || (has_sent && !call.in_unit))
       return false;

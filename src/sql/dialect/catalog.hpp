@@ -61,6 +61,7 @@ struct CatalogSql {
   Command (&explain)(Command statement);
   // Returns the cure and the reason for each setting of the database that the stores lack.
   Piece<0> lacks_setting;
+  Piece<0> checked_at_commit;  // the names of the tables that have a deferred constraint
 
   // For `drom prove`. An embedded database needs only the first.
   Piece<0> all_columns;   // schema, table, column, type

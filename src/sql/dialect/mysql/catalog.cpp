@@ -74,6 +74,7 @@ constexpr CatalogSql kMysqlCatalog = {
     .leave_schema = "USE DEFAULT",
     .explain = explain_plainly,
     .lacks_setting = "",
+    .checked_at_commit = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
         "WHERE table_schema = database() AND (table_schema, table_name) IN (SELECT table_schema, "

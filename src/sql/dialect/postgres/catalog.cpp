@@ -106,6 +106,9 @@ constexpr CatalogSql kPostgresCatalog = {
     .leave_schema = "SELECT set_config('search_path', current_setting('drom.search_path'), true)",
     .explain = explain_verbose,
     .lacks_setting = "",
+    .checked_at_commit =
+        "SELECT DISTINCT relname::text FROM pg_trigger JOIN pg_class AS c ON c.oid = tgrelid "
+        "WHERE tginitdeferred",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
         "WHERE table_schema NOT IN ('pg_catalog', 'information_schema') AND (table_schema, "

@@ -107,6 +107,7 @@ constexpr CatalogSql kSqlserverCatalog = {
         "concat('ALTER DATABASE ', quotename(name), ' SET COMPATIBILITY_LEVEL = 130;'), 'its compatibility level "
         "has no OPENJSON' FROM sys.databases WHERE name = db_name() AND compatibility_level < 130 AND @@VERSION NOT "
         "LIKE 'Babelfish%'",
+    .checked_at_commit = "",
     .all_columns =
         "SELECT c.TABLE_SCHEMA, c.TABLE_NAME, c.COLUMN_NAME, CASE WHEN c.DATA_TYPE LIKE '%datetime%' THEN "
         "'datetime' WHEN c.DATA_TYPE = 'timestamp' OR columnproperty(object_id(concat(quotename(c.TABLE_SCHEMA), "

@@ -1,0 +1,27 @@
+// Whether the messages of a block get the same results in one transaction as each in its own. They do not
+// if something lasts until the commit or happens only then. Event loop thread only.
+#pragma once
+
+#include "spi/route_graph.hpp"
+#include "sql/table_use.hpp"
+
+namespace drom {
+
+class SharingCheck {
+ public:
+  // `calls` are those of the block.
+  explicit SharingCheck(std::span<const RouteGraph::Call> calls);
+
+  // Reads the catalog once a minute, and logs each new obstacle. False also while it cannot be read.
+  async<bool> allows(const Scope& scope);
+
+ private:
+  // Empty if there is none.
+  async<Result<std::string>> find_obstacle() const;
+
+  sql::TableUse all_;  // of all statements; its names are the written tables
+  std::string obstacle_;
+  SteadyTime known_until_ = SteadyTime::min();
+};
+
+}  // namespace drom
