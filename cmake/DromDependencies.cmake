@@ -90,7 +90,7 @@ drom_optional(DROM_PROTOBUF google/protobuf/compiler/importer.h protobuf libprot
 # Users of the library must compile with these too: the library carries Asio's own code.
 # Asio would recycle two coroutine frames and take the others from aligned_alloc; operator new is faster.
 set(DROM_PUBLIC_DEFINITIONS BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING
-  BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_SEPARATE_COMPILATION)
+  BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION)
 
 # Only this repository needs the rest.
 find_package(CLI11 REQUIRED)

@@ -29,6 +29,28 @@ foreach(name dromedary drom)
   endforeach()
 endforeach()
 
+# The file for pkg-config, which finds the prefix from its own place. The libraries are ordered as in DromClients.cmake.
+block()
+  file(RELATIVE_PATH pc_to_prefix ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
+  list(TRANSFORM DROM_PUBLIC_DEFINITIONS PREPEND -D OUTPUT_VARIABLE pc_definitions)
+  list(JOIN pc_definitions " " pc_definitions)
+  set(linked ${DROM_LINK_LIBRARIES})
+  list(FILTER linked EXCLUDE REGEX ::)
+  list(APPEND linked boost_json boost_url boost_container z spdlog fmt)
+  if(DROM_LAZY)
+    list(PREPEND linked drom_trampolines)
+    set(pc_libraries "-Wl,--undefined=drom_load_or_exit ")
+  else()
+    get_property(clients GLOBAL PROPERTY DROM_LAZY_LIBRARIES)
+    list(TRANSFORM clients REPLACE ".*/lib([^/]+)\\.(so[.0-9]*|a)$" "\\1")
+    list(APPEND linked ${clients})
+  endif()
+  list(JOIN linked " -l" linked)
+  string(APPEND pc_libraries "-Wl,--gc-sections -ldrom -l${linked} -pthread")
+  configure_file(cmake/dromedary.pc.in dromedary.pc @ONLY)
+endblock()
+install(FILES ${PROJECT_BINARY_DIR}/dromedary.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME program)  # the package dromedary, and the archive
 install(TARGETS drom_exe RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES packaging/completion.bash RENAME drom

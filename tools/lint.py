@@ -42,17 +42,19 @@ BANNED = {
                ("src/rt/",),
                "unseeded randomness: take drom::Rng from Scope or BuildContext"),
     "sleep": (r"\bsleep_(?:for|until)\b|(?<![\w.>:])(?:::)?(?:u|nano)?sleep\s*\(",
-              ("src/rt/", "bench/", "tests/"),
+              ("src/rt/", "bench/", "tests/", "examples/embedded_service/"),
               "blocks a thread: wait with co_await clock.sleep(...)"),
     "environment": (r"\b(?:secure_getenv|getenv|setenv|putenv)\s*\(",
                     ("src/rt/", "bench/", "tests/", *TEST_ENDINGS),
                     "reads the environment: take it from EvalEnv"),
     "thread": (r"\bstd::(?:jthread|thread|async)\b|\bpthread_create\b",
-               ("src/rt/", *PROGRAMS, "bench/", "tests/", *TEST_ENDINGS),
+               ("src/rt/", *PROGRAMS, "bench/", "tests/", "examples/embedded_service/", *TEST_ENDINGS),
                "starts a thread: use a shard or a Lane of src/rt"),
     "output": (r"\bstd::(?:cout|cerr|clog)\b|(?<![\w.>:])(?:std::|::)?(?:printf|puts)\s*\(",
                (*PROGRAMS, "bench/", "tests/", *TEST_ENDINGS),
                "writes to the terminal: use drom::Log, or return the text to src/app"),
+    "locale": (r"\bto(?:lower|upper)\s*\(", ("bench/", "tests/", "tools/", *TEST_ENDINGS),
+               "depends on the program's locale: use small_letter or capital_letter"),
     "namespace-std": (r"\busing\s+namespace\s+std\b(?!::)", (), "`using namespace std`: name what you use"),
     "macro": (r"^[ \t]*#[ \t]*define\b", ("include/drom/base/assert.hpp",),
               "a macro: use a function, a constant or a template"),
@@ -69,7 +71,7 @@ BANNED = {
 # Each match of these slow patterns contains one of the words, so a file without them is not searched.
 WORDS = {"clock": ("_clock::now", "clock_gettime", "gettimeofday", "time(", "time ("), "random": ("rand",), "sleep": ("sleep",),
          "environment": ("etenv", "putenv"), "thread": ("thread", "std::async"), "output": ("std::c", "printf", "puts"),
-         "namespace-std": ("using",), "macro": ("define",), "registration": ("constructor", "[]", "egist")}
+         "locale": ("tolower", "toupper"), "namespace-std": ("using",), "macro": ("define",), "registration": ("constructor", "[]", "egist")}
 
 ALLOWED = re.compile(r"//\s*lint:\s*allow\(([\w-]+)\)\s*(\S.*)?$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]+([<"])([^>"]+)[>"]', re.MULTILINE)

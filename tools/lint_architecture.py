@@ -13,7 +13,7 @@ PAGE = "docs/architecture.md"
 NAME = r"\s*(?:const\s+)?(?:\w+::)*(\w+)"
 # A heading of the page: how the code asks for a type that belongs in its table.
 TABLES = {
-    "Optional interfaces": re.compile(r"\b(?:dynamic_cast|dynamic_pointer_cast|interface_of)<" + NAME),
+    "Optional interfaces": re.compile(r"\b(?:dynamic_cast|dynamic_pointer_cast|interface_of)<(?!const abi::)" + NAME),
     "Attachments": re.compile(r"\b(?:attach(?:ed)?<|attach_lasting\([^,;]+,\s*typeid\()" + NAME),
 }
 MECHANISM = {"T", "Interface", "Wrapper"}  # in the templates that do the asking

@@ -114,6 +114,7 @@ BAD = [
     ("thread", "src/eip/a.cpp", "auto f = std::async(g);\n"),
     ("output", "src/eip/a.cpp", 'std::cout << "x";\n'),
     ("output", "src/eip/a.cpp", '  printf("x");\n'),
+    ("locale", "src/eip/a.cpp", "int f(int c) { return std::tolower(c); }\n"),
     ("namespace-std", "src/eip/a.cpp", "using namespace std;\n"),
     ("macro", "src/eip/a.cpp", "#define MAX(a, b) a\n"),
     ("registration", "src/eip/a.cpp", "static const bool registered = register_step();\n"),

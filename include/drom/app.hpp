@@ -10,7 +10,7 @@
 // The command line takes `-D name=value` (properties for {{name}}) and `--threads N|auto`;
 // application.properties of the current folder is read as well. run() prints every configuration
 // error and returns 78, or runs until SIGINT or SIGTERM. Use it from one thread; Engine documents
-// the call order.
+// the call order. A program that keeps its own flags, signals and threads uses embedded.hpp.
 #pragma once
 
 #include <functional>
@@ -51,6 +51,9 @@ class App {
   // The part of run() after build(): runs the engine, and serves health and metrics if
   // drom.management.port is set. For `end_early`, see Engine::run().
   int serve(const std::function<bool()>& end_early = {});
+  // For a program that starts the engine itself, after build(): the export of spans and metrics, and the
+  // management port if it is set.
+  Result<void> open_management();
 
  private:
   int usage_error_ = 0;  // the exit code of a wrong command line

@@ -57,6 +57,22 @@ CommandLine parse(int argc, char** argv, Named defaults) {
   return out;
 }
 
+struct ManagementUse {
+  static ManagementUse& of(Engine& engine) {
+    return engine.context().shared<ManagementUse>(std::make_shared<ManagementUse>);
+  }
+  bool opened = false;
+};
+
+async<Result<void>> warn_of_closed_port(Engine& engine) {
+  if (!ManagementUse::of(engine).opened)
+    engine.log().warn(
+        "drom",
+        "drom.management.port or .enabled is set, but start() opens no port for health, metrics and the console "
+        "(call App::open_management() before it, or use drom::Embedded)");
+  co_return Result<void>();
+}
+
 }  // namespace
 
 App::App(EngineOptions options) : engine_(std::make_unique<Engine>(std::move(options))) {
@@ -96,6 +112,9 @@ bool App::build() {
   if (!management)
     engine_->diagnostics().error("E0212", Location(), management.error().what,
                                  management.error().hint);
+  else if (*management && !engine_->manual_clock())
+    engine_->context().on_start("check of the management port",
+                                [&engine = *engine_] { return warn_of_closed_port(engine); });
   if (!engine_->diagnostics().has_errors()) history::prepare(*engine_);
   return !engine_->diagnostics().has_errors();
 }
@@ -111,15 +130,17 @@ int App::run() {
   return serve();
 }
 
-int App::serve(const std::function<bool()>& end_early) {
+Result<void> App::open_management() {
+  if (std::exchange(ManagementUse::of(*engine_).opened, true)) return {};
   otel::export_from(*engine_);
   const auto settings = http::read_management_settings(engine_->context().properties());
-  if (settings && *settings) {
-    const Result<void> serving = serve_management(*engine_, **settings);
-    if (!serving) {
-      engine_->log().error("drom", "cannot start: " + serving.error().message());
-      return 78;
-    }
+  return settings && *settings ? serve_management(*engine_, **settings) : Result<void>();
+}
+
+int App::serve(const std::function<bool()>& end_early) {
+  if (const Result<void> serving = open_management(); !serving) {
+    engine_->log().error("drom", "cannot start: " + serving.error().message());
+    return 78;
   }
   return engine_->run(end_early);
 }

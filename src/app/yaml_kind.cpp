@@ -46,7 +46,7 @@ std::vector<KeyLine> key_lines(const std::string& text) {
     one.value = unquoted(rest.substr(std::min(colon + 1, rest.size())));
     bool capital = false;
     for (const char c : unquoted(rest.substr(begin, colon - begin))) {
-      if (c != '-') one.key += capital ? static_cast<char>(std::toupper(c)) : c;
+      if (c != '-') one.key += capital ? capital_letter(c) : c;
       capital = c == '-';
     }
   }

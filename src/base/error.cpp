@@ -19,4 +19,6 @@ std::string_view to_string(ErrorKind kind) {
 
 std::string Error::message() const { return hint.empty() ? what : what + " (" + hint + ")"; }
 
+void Error::raise() const { throw Exception(*this); }
+
 }  // namespace drom

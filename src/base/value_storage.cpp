@@ -2,6 +2,7 @@
 #include <sys/single_threaded.h>
 
 #include "base/short_text.hpp"
+#include "drom/base/converter.hpp"
 #include "drom/base/value.hpp"
 
 namespace drom {
@@ -145,18 +146,18 @@ void Value::destroy() noexcept {
 }
 
 List& Value::list() {
-  DROM_ASSERT(is_list());
+  if (!is_list()) cpp_detail::raise_mismatch(*this, "a list");
   return unshared(list_);
 }
 
 Object& Value::object() {
-  DROM_ASSERT(is_object());
+  if (!is_object()) cpp_detail::raise_mismatch(*this, "an object");
   return unshared(object_);
 }
 
 std::string& Value::text() {
   if (tag_ == Kind::text) return text_;
-  DROM_ASSERT(is_text());
+  if (!is_text()) cpp_detail::raise_mismatch(*this, "a text");
   std::string& own = unshared(long_text_);
   tag_ = kLentText;
   return own;

@@ -130,6 +130,8 @@ constexpr ErrorCode kCodes[] = {
     {"E0412", "routes cannot be built for a further thread",
      "A C++ program has registered other parts for that thread than for the first."},
     {"E0413", "wrong delay pattern", "`delayPattern` is written like `5:1000;10:5000`."},
+    {"E0414", "a C++ function has failed at load time",
+     "A function that adds steps or fills the registry has returned an error."},
     {"E0420", "unknown kamelet or template",
      "No loaded file defines it, there is no `NAME.kamelet.yaml` nearby, and none is built in."},
     {"E0421", "kamelet cannot be expanded",

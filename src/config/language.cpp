@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "config/language_specs.hpp"
 #include "config/resource.hpp"
 #include "config/simple_text.hpp"
@@ -60,7 +61,7 @@ void warn_of_renamed_headers(std::string_view text, const Location& where, Diagn
     for (const unsigned char c : text.substr(at + theirs.size())) {
       if (std::isalpha(c) == 0 && c != '.') break;
       found += static_cast<char>(c);
-      name += static_cast<char>(name.ends_with('.') ? std::tolower(c) : c);
+      name += static_cast<char>(name.ends_with('.') ? small_letter(c) : c);
     }
     out.warning("E0207", where, "no connector sets the header " + found, "write " + name);
   }

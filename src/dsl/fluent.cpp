@@ -232,13 +232,17 @@ StepSpec& Try::add(std::string name, Here here) {
   return step_->clauses.back();
 }
 
-OnException& OnException::handled(bool value) { return with("handled", value ? "true" : "false"); }
-OnException& OnException::continued(bool value) {
-  return with("continued", value ? "true" : "false");
+OnException& OnException::handled(const cpp_detail::Switch& value) {
+  return with("handled", value.text);
+}
+OnException& OnException::continued(const cpp_detail::Switch& value) {
+  return with("continued", value.text);
 }
 
-OnException& OnException::on_when(Expr predicate) {
-  spec_->options.push_back(option_text("onWhen", predicate.spec(), spec_->where));
+OnException& OnException::on_when(Expr predicate) { return with_predicate("onWhen", predicate); }
+
+OnException& OnException::with_predicate(std::string name, const Expr& predicate) {
+  spec_->options.push_back(option_text(std::move(name), predicate.spec(), spec_->where));
   return *this;
 }
 
@@ -267,8 +271,8 @@ Route& Route::route_id(std::string name) {
   return *this;
 }
 
-Route& Route::auto_startup(bool value) {
-  spec_->options.push_back(option_text("autoStartup", value ? "true" : "false", spec_->where));
+Route& Route::auto_startup(const cpp_detail::Switch& value) {
+  spec_->options.push_back(option_text("autoStartup", value.text, spec_->where));
   return *this;
 }
 

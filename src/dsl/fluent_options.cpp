@@ -9,7 +9,6 @@ namespace drom {
 namespace {
 
 std::string text_of_time(milliseconds time) { return std::to_string(time.count()); }
-std::string text_of_switch(bool on) { return on ? "true" : "false"; }
 
 }  // namespace
 
@@ -36,10 +35,16 @@ Steps& Steps::aggregation_strategy(std::string name) {
   return with("aggregationStrategy", std::move(name));
 }
 Steps& Steps::timeout(milliseconds time) { return with("timeout", text_of_time(time)); }
-Steps& Steps::fail_on_timeout(bool on) { return with("failOnTimeout", text_of_switch(on)); }
-Steps& Steps::stop_on_exception(bool on) { return with("stopOnException", text_of_switch(on)); }
-Steps& Steps::share_unit_of_work(bool on) { return with("shareUnitOfWork", text_of_switch(on)); }
-Steps& Steps::streaming(bool on) { return with("streaming", text_of_switch(on)); }
+Steps& Steps::fail_on_timeout(const cpp_detail::Switch& on) {
+  return with("failOnTimeout", on.text);
+}
+Steps& Steps::stop_on_exception(const cpp_detail::Switch& on) {
+  return with("stopOnException", on.text);
+}
+Steps& Steps::share_unit_of_work(const cpp_detail::Switch& on) {
+  return with("shareUnitOfWork", on.text);
+}
+Steps& Steps::streaming(const cpp_detail::Switch& on) { return with("streaming", on.text); }
 Steps& Steps::delimiter(std::string text) { return with("delimiter", std::move(text)); }
 Steps& Steps::max_failed_records(int64_t count) {
   return with("maxFailedRecords", std::to_string(count));
@@ -57,8 +62,8 @@ Steps& Steps::completion_interval(milliseconds time) {
 Steps& Steps::completion_predicate(const Expr& predicate) {
   return with("completionPredicate", predicate);
 }
-Steps& Steps::force_completion_on_stop(bool on) {
-  return with("forceCompletionOnStop", text_of_switch(on));
+Steps& Steps::force_completion_on_stop(const cpp_detail::Switch& on) {
+  return with("forceCompletionOnStop", on.text);
 }
 Steps& Steps::aggregation_repository(std::string name) {
   return with("aggregationRepository", std::move(name));
@@ -67,7 +72,9 @@ Steps& Steps::time_period(milliseconds time) {
   return with("timePeriodMillis", text_of_time(time));
 }
 Steps& Steps::correlation_expression(const Expr& key) { return with("correlationExpression", key); }
-Steps& Steps::reject_execution(bool on) { return with("rejectExecution", text_of_switch(on)); }
+Steps& Steps::reject_execution(const cpp_detail::Switch& on) {
+  return with("rejectExecution", on.text);
+}
 Steps& Steps::compensation(std::string uri) { return with("compensation", std::move(uri)); }
 Steps& Steps::completion(std::string uri) { return with("completion", std::move(uri)); }
 Steps& Steps::variable_receive(std::string name) {

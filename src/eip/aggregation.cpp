@@ -1,8 +1,8 @@
 #include "eip/aggregation.hpp"
 
 #include <array>
-#include <exception>
 
+#include "base/thrown.hpp"
 #include "drom/base/json.hpp"
 #include "eip/body_type.hpp"
 #include "spi/step_support.hpp"
@@ -264,15 +264,10 @@ bool collects_a_list(std::string_view written, const Registry& registry) {
 
 Result<Exchange> merge(const AggregationStrategy& strategy, std::optional<Exchange> merged,
                        Exchange part) {
-  const auto threw = [](std::string_view what) {
-    return Error(ErrorKind::bug, "the aggregation strategy threw: " + std::string(what));
-  };
   try {
     return strategy.merge(std::move(merged), std::move(part));
-  } catch (const std::exception& e) {
-    return threw(e.what());
   } catch (...) {
-    return threw("something that is no std::exception");
+    return caught_error("the aggregation strategy threw");
   }
 }
 

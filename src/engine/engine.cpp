@@ -12,15 +12,19 @@
 #include "drom/rt/body_stream.hpp"
 #include "engine/checks/checks.hpp"
 #include "engine/guess_setup.hpp"
+#include "engine/inside.hpp"
 #include "engine/prepare/prepare.hpp"
 #include "engine/prepare/settings_check.hpp"
+#include "engine/prepare/walk.hpp"
 #include "engine/shard_set.hpp"
 #include "observe/listening.hpp"
 #include "observe/stalls.hpp"
 #include "rt/completions.hpp"
+#include "rt/kept_signals.hpp"
 #include "rt/lane.hpp"
 #include "rt/outside.hpp"
 #include "rt/real_clock.hpp"
+#include "rt/worker_pool.hpp"
 #include "spi/trace/trail.hpp"
 
 namespace drom {
@@ -47,6 +51,13 @@ class Engine::Impl : public EngineShard {
   void log_start();
   async<> wait_for_stop(std::function<bool()> end_early);
   async<Exchange> send(std::string uri, Exchange exchange);
+  async<Exchange> deliver(std::string uri, Exchange exchange);
+  struct Moments {
+    std::function<void()> started, stopping;
+    std::function<bool()> end_early;
+  };
+  Result<void> serve(const Moments& moments);
+  class Driving;
   template <class T>
   T drive(async<T> work);
   void let_real_time_pass(milliseconds limit);
@@ -56,6 +67,43 @@ class Engine::Impl : public EngineShard {
   std::optional<Error> fatal;
   nanoseconds real_time{0};  // elapsed, but less than a millisecond of virtual time
   bool built = false, started = false, stopped = false;
+  std::function<void()> when_running;
+  bool warned_of_nesting = false;
+  const ThreadRole* host = nullptr;  // stands for the only thread that may drive it; null: any
+};
+
+// Lives while a blocking function runs the event loop.
+class Engine::Impl::Driving {
+ public:
+  explicit Driving(Impl& engine)
+      : nested(engine.io.get_executor().running_in_this_thread()), engine_(engine) {
+    if (engine.host && engine.host != &thread_role())
+      Error(ErrorKind::bug, "the engine runs on a thread of its own",
+            "use send() and stop() of drom::Embedded")
+          .raise();
+    if (nested && !std::exchange(engine.warned_of_nesting, true)) {
+      const std::optional<OwnCode::At>& at = engine.env.functions->call;
+      engine.log->warn(
+          "drom",
+          (at ? "the C++ function at " + std::string(at->route) + "/" + std::string(at->step)
+              : "a C++ function") +
+              " blocks the event loop with send_now() or the like (use a step `to`, or let a coroutine await send())");
+    }
+    engine.io.restart();
+    engine.watch.set_resting(false);
+  }
+  // Asio stops a loop that has run out of work, and the next run() would return at once.
+  ~Driving() {
+    engine_.io.restart();
+    engine_.watch.set_resting(!nested);
+  }
+  Driving(const Driving&) = delete;
+  Driving& operator=(const Driving&) = delete;
+
+  const bool nested;
+
+ private:
+  Impl& engine_;
 };
 
 async<Result<void>> Engine::Impl::start() {
@@ -67,7 +115,10 @@ async<Result<void>> Engine::Impl::start() {
       log->warn("drom", "--stub '*' replaces only what this build lacks; these are real: " + list +
                             " (name a scheme after --stub to replace it)");
   }
-  std::function<void()> on_running = [this] { log_start(); };
+  std::function<void()> on_running = [this] {
+    log_start();
+    if (when_running && !fatal) when_running();
+  };
   co_return co_await shards.start(std::move(on_running));
 }
 
@@ -103,6 +154,7 @@ async<> store(async<T> work, std::optional<T>& out) {
 // automatically, since the caller cannot meanwhile.
 template <class T>
 T Engine::Impl::drive(async<T> work) {
+  const Driving driving(*this);
   std::optional<T> out;
   std::exception_ptr failure;
   bool done = false;
@@ -110,8 +162,12 @@ T Engine::Impl::drive(async<T> work) {
     failure = e;
     done = true;
   });
-  io.restart();
   while (!done) {
+    if (driving.nested) {
+      // Asio counts the outer handler's work late, and only poll_one() sees what that has posted.
+      io.restart();
+      if (io.poll_one() > 0) continue;
+    }
     if (manual && io.poll_one() == 0) {
       const auto due = manual->next_due();
       if (due && lane_calls_in_flight(io) == 0 && Outside::of(io).is_awaited()) {
@@ -142,6 +198,17 @@ void Engine::Impl::let_real_time_pass(milliseconds limit) {
 }
 
 async<Exchange> Engine::Impl::send(std::string uri, Exchange exchange) {
+  // A function or a connector of the program can need it to finish an accepted message.
+  if (has_drained || (stopped && !env.functions->runs() && routes.in_flight().empty())) {
+    exchange.fail(EngineInside::refusal());
+    co_return exchange;
+  }
+  const std::shared_ptr<void> task = background.tasks.join();
+  const Counted counted(background.exchanges);
+  co_return co_await deliver(std::move(uri), std::move(exchange));
+}
+
+async<Exchange> Engine::Impl::deliver(std::string uri, Exchange exchange) {
   Result<ProducerLease> producer = co_await sends.get(uri);
   if (!producer) {
     exchange.fail(producer.error());
@@ -166,6 +233,7 @@ async<Exchange> Engine::Impl::send(std::string uri, Exchange exchange) {
 Engine::Engine(EngineOptions options) : impl_(std::make_unique<Impl>(std::move(options))) {}
 
 Engine::~Engine() {
+  impl_->host = nullptr;
   if (impl_->started && !impl_->stopped) stop_now();
   // A task that survived cancellation still refers to the state, so leak it rather than crash.
   if (!impl_->shards.has_tasks() && !impl_->seat.crew->running()) return;
@@ -209,6 +277,10 @@ bool Engine::build() {
   impl_->built = true;
   Diagnostics earlier = impl_->diagnostics;
   impl_->shards.begin();
+  walk(impl_->spec, [&](const StepSpec& step) {
+    if (step.error)
+      impl_->diagnostics.error("E0414", step.where, step.error->what, step.error->hint);
+  });
   prepare(impl_->spec, *impl_->properties, *impl_->context);
   set_up_guesses(impl_->spec, *impl_->context);
   std::vector<BuiltRoute> routes = impl_->build_routes(impl_->spec);
@@ -272,7 +344,7 @@ async<Exchange> Engine::send(std::string uri, Exchange exchange) {
 bool Engine::drive_until(const std::function<bool()>& ready, milliseconds timeout, Pace pace) {
   const SteadyTime deadline = clock().steady() + timeout;
   asio::io_context& io = impl_->io;
-  io.restart();
+  const Impl::Driving driving(*impl_);
   while (!ready()) {
     if (io.poll_one() > 0) continue;
     const auto left = std::chrono::ceil<milliseconds>(deadline - clock().steady());
@@ -308,7 +380,38 @@ async<> Engine::Impl::wait_for_stop(std::function<bool()> end_early) {
   }
 }
 
+Result<void> Engine::Impl::serve(const Moments& moments) {
+  serving = true;
+  if (const Result<void> result = drive(start()); !result) {
+    const Error error = fatal.value_or(result.error());
+    if (error.kind == ErrorKind::cancelled)
+      log->info("drom", "stopped before the start: " + error.message());
+    else
+      log->error("drom", "cannot start: " + error.message());
+    drive(then_true(stop()));
+    return error;
+  }
+  moments.started();
+  drive(then_true(wait_for_stop(moments.end_early)));
+  if (fatal) {
+    log->error("drom", "stopping: " + fatal->message());
+  } else {
+    const std::string busy = drive(shards.in_flight());
+    log->info("drom",
+              "stopping: finishing what is in flight" + (busy.empty() ? busy : ": " + busy));
+  }
+  moments.stopping();
+  drive(then_true(stop()));
+  if (fatal) return *fatal;
+  if (shards.abandoned())
+    return Error(ErrorKind::timeout, "messages were abandoned at the shutdown timeout",
+                 "the log says which");
+  log->info("drom", "stopped");
+  return {};
+}
+
 int Engine::run(const std::function<bool()>& end_early) {
+  const KeptSignals of_program;
   // Installed before serving starts, since a stop signal can follow immediately. A second signal
   // ends the process at once, by the default action.
   asio::signal_set signals(impl_->io, SIGINT, SIGTERM);
@@ -317,37 +420,32 @@ int Engine::run(const std::function<bool()>& end_early) {
     signals.clear();
     impl_->shards.ask_stop();
   });
-  impl_->serving = true;
-  Result<void> result = start_now();
-  if (!result && impl_->fatal) result = *impl_->fatal;
-  if (!result && result.error().kind == ErrorKind::cancelled) {
-    impl_->log->info("drom", "stopped before the start: " + result.error().message());
-    stop_now();
-    return 0;
-  }
-  if (!result) {
-    impl_->log->error("drom", "cannot start: " + result.error().message());
-    stop_now();
-    return result.error().kind == ErrorKind::config ? kExitConfig : 1;
-  }
-  impl_->drive(then_true(impl_->wait_for_stop(end_early)));
-  if (impl_->fatal) {
-    impl_->log->error("drom", "stopping: " + impl_->fatal->message());
-  } else {
-    const std::string busy = impl_->drive(impl_->shards.in_flight());
-    impl_->log->info("drom",
-                     "stopping: finishing what is in flight" + (busy.empty() ? busy : ": " + busy));
-  }
-  signals.cancel();
-  signals.clear();
-  stop_now();
-  if (impl_->fatal) return impl_->fatal->kind == ErrorKind::config ? kExitConfig : 1;
-  if (!impl_->shards.abandoned()) impl_->log->info("drom", "stopped");
-  return impl_->shards.abandoned() ? 1 : 0;
+  bool has_run = false;
+  const auto release_signals = [&] {
+    signals.cancel();
+    signals.clear();
+  };
+  const Result<void> ended = impl_->serve({[&] { has_run = true; }, release_signals, end_early});
+  if (ended || (!has_run && ended.error().kind == ErrorKind::cancelled)) return 0;
+  return ended.error().kind == ErrorKind::config ? kExitConfig : 1;
 }
 
 void Engine::request_stop() {
   asio::post(impl_->io, [impl = impl_.get()] { impl->shards.ask_stop(); });
+}
+
+ContextSpec& EngineInside::spec() const { return engine.impl_->spec; }
+bool EngineInside::is_stopping() const { return engine.impl_->stopped; }
+bool EngineInside::has_drained() const { return engine.impl_->has_drained; }
+
+Result<void> EngineInside::serve(const std::function<void()>& on_started) const {
+  engine.impl_->host = &thread_role();
+  engine.impl_->when_running = on_started;
+  return engine.impl_->serve({[] {}, [] {}, {}});
+}
+
+async<Exchange> EngineInside::deliver(std::string uri, Exchange exchange) const {
+  return engine.impl_->deliver(std::move(uri), std::move(exchange));
 }
 
 }  // namespace drom

@@ -9,6 +9,7 @@
 #include "config/guesses.hpp"
 #include "config/properties.hpp"
 #include "drom/engine/engine.hpp"
+#include "expr/own_code.hpp"
 #include "expr/variables.hpp"
 
 namespace drom {
@@ -33,7 +34,9 @@ class EngineEnv final : public EvalEnv, public SharedVariables {
   }
 
   GuessSink* guess_sink() const override { return guesses.get(); }
+  OwnCode* own_code() const override { return functions.get(); }
 
+  std::shared_ptr<OwnCode> functions = std::make_shared<OwnCode>();
   std::shared_ptr<Guesses> guesses;  // of all shards
   mutable Object route_groups;       // by route id; filled by the planner
 

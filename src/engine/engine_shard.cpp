@@ -97,6 +97,8 @@ void EngineShard::begin_placement(std::shared_ptr<const Placement::Plan> plan) {
 }
 
 std::vector<BuiltRoute> EngineShard::build_routes(const ContextSpec& spec) {
+  for (const Error& error : registry.fill_errors())
+    diagnostics.error("E0414", {}, error.what, error.hint);
   Policies::of(*context).link();
   return context->planner().build(spec);
 }
@@ -151,6 +153,7 @@ async<Result<void>> EngineShard::listen() { return run_hooks(start_hooks(true));
 async<> EngineShard::drain() {
   const bool drained = co_await routes.drain();
   abandoned = !drained;
+  has_drained = true;
 }
 
 async<> EngineShard::close() {
@@ -166,6 +169,7 @@ async<> EngineShard::close() {
   co_await sends.close();
   std::vector<EngineContext::StopHook>& hooks = context->stops();
   for (auto hook = hooks.rbegin(); hook != hooks.rend(); ++hook) co_await hook->work();
+  watch.stop();
 }
 
 }  // namespace drom

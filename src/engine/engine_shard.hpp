@@ -11,6 +11,7 @@
 #include "engine/engine_properties.hpp"
 #include "engine/run/route_set.hpp"
 #include "rt/crew.hpp"
+#include "rt/loop_watch.hpp"
 #include "spi/placement.hpp"
 #include "spi/producer_cache.hpp"
 
@@ -66,7 +67,8 @@ class EngineShard {
   std::shared_ptr<Alarm> stop_asked;
   // Set by run(): startup waits for the beans' servers and logs its completion.
   bool serving = false;
-  bool abandoned = false;
+  bool abandoned = false, has_drained = false;
+  LoopWatch watch{env.functions, io, *log, options.blocking_limit};
 
  private:
   Clock& start_clock();

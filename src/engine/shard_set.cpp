@@ -70,7 +70,7 @@ void ShardSet::build(const ContextSpec& spec) {
     make_beans(own, *other.properties, *other.context);
     other.add_routes(other.build_routes(own));
     // Routes that stay at home can lack the program's own parts here.
-    if (Placement::of(*other.context).finish()) continue;
+    if (Placement::of(*other.context).finish() && other.registry.fill_errors().empty()) continue;
     for (const Diagnostic& problem : other.diagnostics.items())
       if (problem.severity == Severity::error) home_.diagnostics.add(problem);
     home_.diagnostics.error("E0412", {}, "the routes cannot be built for a further thread",

@@ -86,25 +86,6 @@ class PredicateExpression final : public Expression {
   NodePtr root_;
 };
 
-class FunctionExpression final : public Expression {
- public:
-  explicit FunctionExpression(std::function<Value(const Exchange&)> function)
-      : function_(std::move(function)) {}
-  // An exception from user code fails only this message.
-  Result<Value> evaluate(const Exchange& exchange, const EvalScope&) const override {
-    try {
-      return function_(exchange);
-    } catch (const std::exception& e) {
-      return Error(ErrorKind::data, std::string("the expression failed: ") + e.what());
-    } catch (...) {
-      return Error(ErrorKind::data, "the expression failed with an unknown exception");
-    }
-  }
-
- private:
-  std::function<Value(const Exchange&)> function_;
-};
-
 ExpressionPtr wrap(NodePtr node, ExpressionUse use) {
   if (!node) return nullptr;
   if (use == ExpressionUse::predicate)
@@ -224,10 +205,6 @@ std::vector<std::string> expression_options(std::string_view language) {
   if (language != "jsonpath") return {"resultType"};
   return {"resultType",         "suppressExceptions", "source",      "allowSimple",
           "allowEasyPredicate", "writeAsString",      "unpackArray", "option"};
-}
-
-ExpressionPtr make_expression(std::function<Value(const Exchange&)> function) {
-  return std::make_shared<FunctionExpression>(std::move(function));
 }
 
 }  // namespace drom

@@ -22,7 +22,8 @@ void check_expectations(const Trial& trial) {
                             .defines = scenario.defines,
                             .stubs = scenario.stubs,
                             .outside = &stage,
-                            .folder = trial.folder};
+                            .folder = trial.folder,
+                            .setup = scenario.setup};
   const RouteTestResult result = run_route_test(scenario.file, *scenario.expects, setting);
   world.stop_clock();
   for (const std::string& problem : result.problems)

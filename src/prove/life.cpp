@@ -144,7 +144,8 @@ class Life final : private Observer {
                       .instance = {},
                       .stub_schemes = scenario_.stubs,
                       .manual_time = true,
-                      .seed = trial.seed * 2 + (world_.restarted ? 1 : 0)});
+                      .seed = trial.seed * 2 + (world_.restarted ? 1 : 0),
+                      .blocking_limit = {}});
     const milliseconds first = trial.fault.kind == FaultKind::midnight
                                    ? shift_to_midnight(trial, engine())
                                : trial.shifted ? kShift
@@ -154,6 +155,7 @@ class Life final : private Observer {
                                      (was_down ? kDowntime : milliseconds(0)));
     world_.start_clock(*engine().manual_clock(), first);
     app_->registry().bind<TestDoubles>(TestDoubles::kName, stage_);
+    if (scenario_.setup) scenario_.setup(*app_);
     for (const Document& document : scenario_.routes) {
       ContextSpec spec;
       read_yaml(document.text, document.file, app_->registry(), spec, engine().diagnostics());
@@ -161,6 +163,7 @@ class Life final : private Observer {
     }
     if (!app_->build() || problems.has_errors())
       world_.give_up(problems.render() + engine().diagnostics().render());
+    if (scenario_.setup) world_.assume(unseen_code(engine(), stage_->functions));
   }
 
   void start() {

@@ -33,7 +33,7 @@ class Campaign {
         runner_(runner),
         options_(options),
         curing_(curing),
-        trees_(scenario.routes) {}
+        trees_(scenario.routes, scenario.program) {}
 
   void run() {
     Result<Reference> made = run_clean(scenario_);
@@ -392,7 +392,8 @@ Proof prove(const Scenario& scenario, Runner& runner, const ProofOptions& option
   Campaign campaign(scenario, runner, options, false);
   campaign.run();
   Proof& proof = campaign.proof;
-  if (options.cures && options.only.empty() && proof.has_fault() && proof.trouble.empty())
+  if (options.cures && !scenario.setup && options.only.empty() && proof.has_fault() &&
+      proof.trouble.empty())
     CureSearch(scenario, campaign, runner, options).run();
   if (scenario.expects && options.only.empty() && !campaign.reference.events.empty())
     check_test(scenario, runner, proof);

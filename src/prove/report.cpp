@@ -45,7 +45,7 @@ std::string heading(const Finding& finding) {
 }
 
 std::string repeat_line(const Scenario& scenario, const Finding& finding) {
-  return "drom prove " + scenario.command + " --only " + shell_word(finding.fault);
+  return scenario.command + " --only " + shell_word(finding.fault);
 }
 
 std::string cure_text(const Proof& proof) {

@@ -192,8 +192,10 @@ std::string to_yaml(const YamlNode& node) {
   return out;
 }
 
-RouteTrees::RouteTrees(const std::vector<Document>& documents) : documents_(documents) {
+RouteTrees::RouteTrees(const std::vector<Document>& documents, YamlNode program)
+    : documents_(documents) {
   for (const Document& document : documents) roots_.push_back(tree_of(document));
+  if (!program.is_null()) roots_.push_back(std::move(program));
 }
 
 bool RouteTrees::holds(const YamlNode& node, const Place& place) {

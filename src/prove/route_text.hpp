@@ -21,7 +21,8 @@ std::string to_yaml(const YamlNode& node);
 
 class RouteTrees {
  public:
-  explicit RouteTrees(const std::vector<Document>& documents);
+  // `program` is only searched: documents() leaves it out.
+  explicit RouteTrees(const std::vector<Document>& documents, YamlNode program = {});
 
   struct Step {
     YamlNode* list = nullptr;

@@ -35,22 +35,6 @@ Document inline_document(const std::string& path, const YamlNode& node) {
   return {path, text};
 }
 
-void find_engine_tables(Scenario& out) {
-  out.engine_tables = {"drom_", "outbox_", "sqlite_"};
-  RouteTrees(out.routes).each([&](YamlNode& node) {
-    std::string name;
-    for (const char* const option : {"table", "tableName", "tablePrefix", "repositoryName"}) {
-      const size_t at = std::min(node.text.find("?" + std::string(option) + "="),
-                                 node.text.find("&" + std::string(option) + "="));
-      if (at != std::string::npos) name = node.text.substr(node.text.find('=', at) + 1);
-      if (const YamlNode* const value = node.find(option)) name = value->text;
-    }
-    name = name.substr(0, name.find('&'));
-    name.erase(0, name.find('.') + 1);
-    if (!name.empty()) out.engine_tables.push_back(std::move(name));
-  });
-}
-
 void read_acceptances(const YamlNode* list, TestFile& file, Scenario& out) {
   if (!list) return;
   if (!list->is_list()) file.wrong(list->where, "`accept` must be a list");
@@ -106,9 +90,25 @@ void add_step(const YamlNode& node, TestFile& file, Scenario& out) {
 
 }  // namespace
 
+void find_engine_tables(Scenario& out) {
+  out.engine_tables = {"drom_", "outbox_", "sqlite_"};
+  RouteTrees(out.routes, out.program).each([&](YamlNode& node) {
+    std::string name;
+    for (const char* const option : {"table", "tableName", "tablePrefix", "repositoryName"}) {
+      const size_t at = std::min(node.text.find("?" + std::string(option) + "="),
+                                 node.text.find("&" + std::string(option) + "="));
+      if (at != std::string::npos) name = node.text.substr(node.text.find('=', at) + 1);
+      if (const YamlNode* const value = node.find(option)) name = value->text;
+    }
+    name = name.substr(0, name.find('&'));
+    name.erase(0, name.find('.') + 1);
+    if (!name.empty()) out.engine_tables.push_back(std::move(name));
+  });
+}
+
 std::vector<Scenario> scenarios_of_tests(const std::string& path, const std::string& filter,
-                                         Diagnostics& problems) {
-  TestFile file(path, problems);
+                                         bool of_program, Diagnostics& problems) {
+  TestFile file(path, problems, of_program);
   if (!file.read()) return {};
   const YamlNode& root = file.root();
   Scenario common{.file = path, .name = ""};
@@ -125,8 +125,8 @@ std::vector<Scenario> scenarios_of_tests(const std::string& path, const std::str
     if (test.find("name")->text.find(filter) == std::string::npos) continue;
     Scenario& one = out.emplace_back(common);
     one.name = test.find("name")->text;
-    one.command =
-        shell_word(path) + (file.tests().size() > 1 ? " --filter " + shell_word(one.name) : "");
+    one.command = " " + shell_word(path) +
+                  (file.tests().size() > 1 ? " --filter " + shell_word(one.name) : "");
     for (const YamlEntry& entry : entries(test.find("mocks")))
       one.mocks.push_back(file.read_mock(entry));
     read_acceptances(test.find("accept"), file, one);

@@ -2,6 +2,7 @@
 // the scratch folder and databases. Event loop thread only.
 #pragma once
 
+#include "drom/engine/engine.hpp"
 #include "prove/world.hpp"
 #include "spi/delivery_semantics.hpp"
 #include "spi/test_doubles.hpp"
@@ -38,6 +39,7 @@ class Stage final : public TestDoubles {
 
   std::unique_ptr<Endpoint> replace(std::unique_ptr<Endpoint> real, const ComponentInfo& component,
                                     const Config& config, BuildContext& context) override;
+  Step watch_function(Step real, const Location& where) override;
   std::string path(const std::string& written) override;
   bool confines() const override { return true; }
   bool initializes(const std::string& file) const override {
@@ -70,6 +72,7 @@ class Stage final : public TestDoubles {
   World& world;
   const ObserverBoard* board = nullptr;
   std::map<std::string, Source, std::less<>> sources;  // the models, by route
+  std::vector<Location> functions;                     // the steps that run C++
 
  private:
   struct Writes {
@@ -102,6 +105,12 @@ std::unique_ptr<Endpoint> modelled(std::unique_ptr<Endpoint> real, Described des
 // `statement` is the code in its URI, if it has any.
 std::unique_ptr<Endpoint> watched(std::unique_ptr<Endpoint> real, std::string statement,
                                   const StepPlace* computed, Stage& stage, BuildContext& context);
+
+// `real` runs `statement` for the step at `place`.
+std::unique_ptr<Producer> watched(std::unique_ptr<Producer> real, const std::string& statement,
+                                  const StepPlace* place, Stage& stage);
+// What a proof must assume of these functions, and of the C++ expressions of `engine`.
+std::string unseen_code(Engine& engine, std::vector<Location> functions);
 
 inline constexpr const char* kContentType = "content type";
 

@@ -1,9 +1,14 @@
 // What `drom prove` tries: a scenario from a test or the command line, and one fault in it. Plain data.
 #pragma once
 
+#include <functional>
 #include <map>
 
 #include "testing/test_file.hpp"
+
+namespace drom {
+class App;
+}  // namespace drom
 
 namespace drom::prove {
 
@@ -43,7 +48,7 @@ struct Probing {
 
 struct Scenario {
   std::string file, name;
-  std::string command = {};  // the arguments of `drom prove` that name it
+  std::string command = {};  // the command line that names it
   std::vector<Document> routes = {};
   std::vector<std::pair<std::string, std::string>> defines = {};
   std::vector<std::string> folders = {};  // of application.properties
@@ -56,6 +61,8 @@ struct Scenario {
   std::vector<std::string> engine_tables = {};  // the beginnings of their names
   std::optional<size_t> expects = {};           // the number of its test, if that has an `expect`
   std::optional<Probing> probing = {};
+  std::function<void(App&)> setup = {};  // adds the parts of a C++ program; can be null
+  YamlNode program = {};                 // its beans and steps, as a route file would have them
 };
 
 // A proof tries them in this order.
@@ -119,7 +126,9 @@ inline constexpr std::string_view kMadeUpKey = "key-1";
 [[noreturn]] void live(const Trial& trial);
 // One for each test whose name contains `filter`. Mistakes go to `problems`.
 std::vector<Scenario> scenarios_of_tests(const std::string& file, const std::string& filter,
-                                         Diagnostics& problems);
+                                         bool of_program, Diagnostics& problems);
 Scenario scenario_of_routes(const std::vector<std::string>& files, Diagnostics& problems);
+void add_program(const std::function<void(App&)>& setup, Scenario& scenario, Diagnostics& problems);
+void find_engine_tables(Scenario& out);
 
 }  // namespace drom::prove

@@ -189,4 +189,10 @@ std::unique_ptr<Endpoint> watched(std::unique_ptr<Endpoint> real, std::string st
                                            context);
 }
 
+std::unique_ptr<Producer> watched(std::unique_ptr<Producer> real, const std::string& statement,
+                                  const StepPlace* place, Stage& stage) {
+  return std::make_unique<WatchedTarget>(std::move(real), stage, "sql:" + statement, statement,
+                                         place);
+}
+
 }  // namespace drom::prove

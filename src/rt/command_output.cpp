@@ -30,9 +30,11 @@ int spawn(std::vector<std::string>& words, int output, pid_t& child) {
   posix_spawnattr_init(&attributes);
   sigset_t ignored_here;
   sigemptyset(&ignored_here);
+  posix_spawnattr_setsigmask(&attributes, &ignored_here);  // while it is empty
   sigaddset(&ignored_here, SIGPIPE);
   posix_spawnattr_setsigdefault(&attributes, &ignored_here);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF);
+  posix_spawnattr_setflags(&attributes,
+                           POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
   const int error = posix_spawnp(&child, argv[0], &files, &attributes, argv.data(), environ);
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);

@@ -11,6 +11,7 @@
 
 #include "rt/files/text_file.hpp"
 #include "rt/task_failures.hpp"
+#include "rt/worker_pool.hpp"
 
 namespace drom {
 namespace {
@@ -37,6 +38,7 @@ size_t cores_of_cgroups() {
 void run_shard(boost::asio::io_context& io, size_t index) {
   const std::string name = "drom-shard-" + std::to_string(index);
   ::pthread_setname_np(::pthread_self(), name.c_str());
+  thread_role() = ThreadRole::event_loop;
   const auto work = boost::asio::make_work_guard(io);
   while (!io.stopped()) {
     try {

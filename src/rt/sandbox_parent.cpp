@@ -14,6 +14,7 @@
 #include <map>
 #include <system_error>
 
+#include "base/c_locale.hpp"
 #include "base/lazy_library.hpp"
 #include "rt/sandbox_child.hpp"
 
@@ -212,6 +213,7 @@ class Parent {
     pthread_sigmask(SIG_SETMASK, &all, &before);  // the engine's handlers must not run in it
     process_ = fork();
     if (process_ == 0) {
+      const CLocale locale;
       isolate(ends[1]);
       serve_orders();
     }

@@ -40,6 +40,17 @@ void TaskGroup::spawn(std::string name, async<> work) {
                  asio::bind_cancellation_slot(at->slot(), std::move(ended)));
 }
 
+std::shared_ptr<void> TaskGroup::join() {
+  const auto leave = [group = std::weak_ptr(state_),
+                      at = state_->signals.emplace(state_->signals.end())](void*) {
+    const std::shared_ptr<State> state = group.lock();
+    if (!state) return;
+    state->signals.erase(at);
+    state->alarm->ring();
+  };
+  return {nullptr, leave};
+}
+
 bool TaskGroup::empty() const { return state_->signals.empty(); }
 
 async<bool> TaskGroup::wait(milliseconds timeout) {

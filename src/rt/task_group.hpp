@@ -21,6 +21,8 @@ class TaskGroup {
   TaskGroup(boost::asio::io_context& io, Clock& clock, Log& log);
   ~TaskGroup();
   void spawn(std::string name, async<> work);
+  // While the result lives, the calling coroutine counts as a task. It cannot be cancelled.
+  std::shared_ptr<void> join();
   bool empty() const;
   // True when all tasks have ended in time. `timeout` can be max().
   async<bool> wait(milliseconds timeout);

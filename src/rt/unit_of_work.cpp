@@ -1,5 +1,6 @@
 #include "drom/rt/unit_of_work.hpp"
 
+#include "base/thrown.hpp"
 #include "rt/failpoint.hpp"
 
 namespace drom {
@@ -70,9 +71,15 @@ async<Result<void>> UnitOfWork::commit() {
     }
   }
   committed_ = true;
-  for (const auto& callback : after_commit_) callback();
-  after_commit_.clear();
   Result<void> out;
+  for (const auto& callback : after_commit_) {
+    try {
+      callback();
+    } catch (...) {
+      if (out) out = caught_error("a function threw after the commit");
+    }
+  }
+  after_commit_.clear();
   if (batch_max > 1) co_return out;
   // Attempt every send: the database has committed, so one failing target must not block the rest.
   const std::vector<std::unique_ptr<DeferredAction>> actions = std::move(deferred_);

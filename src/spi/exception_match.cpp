@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "base/not_found.hpp"
+#include "base/thrown.hpp"
 
 namespace drom {
 namespace {
@@ -232,6 +233,7 @@ std::optional<int> exception_distance(std::string_view written, const Error& err
   for (const KindName& entry : kKindNames)
     if (entry.name == written)
       return (entry.kinds & bit(error.kind)) ? std::optional(kFarthest / 2) : std::nullopt;
+  if (const std::optional<int> bases = class_distance(written, error)) return bases;
 
   const JavaClass* const wanted = find_class(written);
   if (!wanted) return std::nullopt;
@@ -251,7 +253,7 @@ ErrorKind kind_of_exception(std::string_view class_name) {
 
 bool can_match_an_error(std::string_view written, std::span<const std::string> thrown) {
   const JavaClass* const entry = find_class(written);
-  if ((entry && entry->kinds != kNoKind) ||
+  if ((entry && entry->kinds != kNoKind) || written.find("::") != std::string_view::npos ||
       std::ranges::count(kKindNames, written, &KindName::name) > 0)
     return true;
   const auto matches = [&](std::string_view type) {

@@ -6,6 +6,7 @@
 //     `retryable` (transient, timeout, not_connected);
 //   - the full or simple name of a Java class in the table of the .cpp: IOException catches
 //     connection and timeout errors, SQLException catches database errors, and so on;
+//   - a C++ class, or a base class, of what a function of the program has thrown;
 //   - any other name: errors with exactly this type (throwException's exceptionType, an SQLSTATE,
 //     a connector's code). Classes that are not in the table count as RuntimeExceptions.
 // Errors of kind `cancelled` never match: the engine is stopping and the message is redelivered.

@@ -8,7 +8,6 @@
 #include <span>
 
 #include "drom/rt/body_stream.hpp"
-#include "drom/spi/thread_safe.hpp"
 #include "model/error_place.hpp"
 #include "model/parsed_body.hpp"
 #include "rt/task_failures.hpp"
@@ -60,17 +59,6 @@ struct Extracted {
     for (size_t i = 0; i < places.size(); ++i) batch[places[i]] = std::move(running[i]);
   }
 };
-
-// Fails the exchange with an exception thrown by user code. Call it in a catch clause.
-void fail_by_exception(Exchange& exchange) {
-  try {
-    throw;
-  } catch (const std::exception& e) {
-    exchange.fail(Error(ErrorKind::bug, std::string("the processor threw: ") + e.what()));
-  } catch (...) {
-    exchange.fail(Error(ErrorKind::bug, "the processor threw something that is no std::exception"));
-  }
-}
 
 // Call it in a catch clause. Inlined, its Error would enlarge the frame of run_steps().
 [[gnu::noinline]] void fail_running(Batch& batch) {
@@ -190,45 +178,6 @@ async<> run_in_spans(Step& step, bool overlaps, Batch& batch, Scope& scope, int 
   const auto state = co_await asio::this_coro::cancellation_state;
   spans.end(state);
 }
-
-class FunctionProcessor final : public Processor {
- public:
-  explicit FunctionProcessor(ProcessFunction function) : function_(std::move(function)) {}
-  void run(Batch& batch, Scope& scope) override {
-    for (Exchange& exchange : batch) {
-      try {
-        function_(exchange);
-      } catch (...) {
-        fail_by_exception(exchange);
-      }
-      place_error(exchange, scope.route, scope.step, ErrorAuthor::user);
-    }
-  }
-
- private:
-  ProcessFunction function_;
-};
-
-class CoroutineProcessor final : public AsyncProcessor {
- public:
-  explicit CoroutineProcessor(ProcessCoroutine function) : function_(std::move(function)) {}
-  async<> run(Batch& batch, Scope& scope) override {
-    const asio::cancellation_state state = co_await asio::this_coro::cancellation_state;
-    for (Exchange& exchange : batch) {
-      try {
-        co_await function_(exchange);
-      } catch (...) {
-        // Cancellation must not count as a failure, or the source would not redeliver.
-        if (state.cancelled() != asio::cancellation_type::none) throw;
-        fail_by_exception(exchange);
-      }
-      place_error(exchange, scope.route, scope.step, ErrorAuthor::user);
-    }
-  }
-
- private:
-  ProcessCoroutine function_;
-};
 
 }  // namespace
 
@@ -436,18 +385,6 @@ async<> Pipeline::run_to_send(Batch& batch, Batch& before, Scope& scope) {
   if (several) attach(batch[first], std::make_shared<TakesLateSends>());
   co_await run_steps(steps.last(1), batch, unguarded);
   if (several) detach<TakesLateSends>(batch[first]);
-}
-
-std::unique_ptr<Processor> make_processor(ProcessFunction function) {
-  return std::make_unique<FunctionProcessor>(std::move(function));
-}
-
-Step make_process_step(ProcessFunction function) {
-  if (const auto* const safe = function.target<ThreadSafeFunction>())
-    return make_process_step(safe->function);
-  if (const ProcessCoroutine* coroutine = function.target<ProcessCoroutine>())
-    return Step(std::make_unique<CoroutineProcessor>(*coroutine));
-  return Step(make_processor(std::move(function)));
 }
 
 async<> run_observed(Step& step, Batch& batch, Scope& scope) {

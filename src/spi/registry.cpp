@@ -128,9 +128,13 @@ void Registry::note_added(PartKind kind, const std::string& name) {
   if (!filling_) single_.emplace(kind, name);
 }
 
-void Registry::per_thread(std::function<void(Registry&)> fill) {
+void Registry::per_thread(cpp_detail::Callback<void(Registry&)> fill) {
   const bool nested = std::exchange(filling_, true);
-  fill(*this);
+  try {
+    fill(*this);
+  } catch (const Error::Exception& raised) {
+    fill_errors_.push_back(raised.error);
+  }
   filling_ = nested;
   if (!nested) fills_.push_back(std::move(fill));
 }

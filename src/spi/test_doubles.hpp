@@ -21,6 +21,8 @@ class TestDoubles {
   virtual std::unique_ptr<Endpoint> replace(std::unique_ptr<Endpoint> real,
                                             const ComponentInfo& component, const Config& config,
                                             BuildContext& context) = 0;
+  // Called for each step that runs a C++ function.
+  virtual Step watch_function(Step real, const Location& /*where*/) { return real; }
   // The file or folder to use for the one that a route names.
   virtual std::string path(const std::string& written) { return written; }
   // True: no other files than those of path() may be written.

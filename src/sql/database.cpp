@@ -7,6 +7,7 @@
 #include "sql/replication.hpp"
 #include "sql/route_call.hpp"
 #include "sql/schemas.hpp"
+#include "sql/statement_watch.hpp"
 
 namespace drom::sql {
 namespace {
@@ -99,6 +100,13 @@ async<Result<std::vector<Rows>>> start_in(Transaction& transaction, std::vector<
   return own->execute_for(std::move(commands), watch.cancellation());
 }
 
+async<Result<Rows>> run_as_list(Exchange& exchange, Database& database, Command command) {
+  std::vector<Command> commands(1, command);
+  Result<std::vector<Rows>> rows = co_await execute_all(exchange, database, std::move(commands));
+  if (!rows) co_return std::move(rows.error());
+  co_return std::move(rows->front());
+}
+
 }  // namespace
 
 Object Rows::object(size_t i) const {
@@ -179,11 +187,15 @@ async<Result<Rows>> execute(Exchange& exchange, Database& database, std::string 
 }
 
 async<Result<Rows>> run(Exchange& exchange, Database& database, Command command) {
+  if (attached<StatementWatch>(exchange))
+    return run_as_list(exchange, database, std::move(command));
   return (exchange.unit ? run_joined : run_by_itself)(exchange, database, std::move(command));
 }
 
 async<Result<std::vector<Rows>>> execute_all(Exchange& exchange, Database& database,
                                              std::vector<Command> commands) {
+  if (const auto proof = attached<StatementWatch>(exchange))
+    co_return co_await proof->run(exchange, database, std::move(commands));
   RecallWatch watch(exchange, commands);
   if (!exchange.unit) {
     Result<std::vector<Rows>> alone =

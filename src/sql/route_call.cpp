@@ -4,6 +4,7 @@
 #include <array>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "rt/route_units.hpp"
 #include "sql/quoting.hpp"
 
@@ -21,7 +22,7 @@ std::string take_word(std::string_view& text) {
     const auto c = static_cast<unsigned char>(text.front());
     size_t length = 1;
     if (std::isalnum(c) != 0 || c == '_')
-      word += static_cast<char>(std::tolower(c));
+      word += small_letter(c);
     else if (!word.empty())
       break;
     else if (const Enclosed one = enclosed_at(text, 0, nullptr);

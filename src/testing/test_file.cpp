@@ -125,7 +125,7 @@ bool TestFile::take(YamlNode root) {
     return false;
   if (!root_.find("tests") || !root_.find("tests")->is_list())
     return wrong(root_.where, "a test file needs a list of `tests`");
-  if (!root_.find("routes") && !root_.find("inline"))
+  if (!of_program_ && !root_.find("routes") && !root_.find("inline"))
     return wrong(root_.where, "a test file needs `routes` (files) or `inline` (their text)");
   bool fine = true;
   for (const YamlNode& test : tests()) {

@@ -47,8 +47,11 @@ struct MockScript {
 
 class TestFile {
  public:
-  TestFile(std::string file, Diagnostics& problems)
-      : file_(std::make_shared<const std::string>(std::move(file))), problems_(problems) {}
+  // The test of a C++ program need not name routes.
+  TestFile(std::string file, Diagnostics& problems, bool of_program = false)
+      : file_(std::make_shared<const std::string>(std::move(file))),
+        problems_(problems),
+        of_program_(of_program) {}
 
   // False, as with the checks below: a problem was reported.
   bool read();
@@ -69,6 +72,7 @@ class TestFile {
  private:
   std::shared_ptr<const std::string> file_;
   Diagnostics& problems_;
+  bool of_program_;
   YamlNode root_;
 };
 

@@ -110,6 +110,7 @@ class TestRun {
     options.log = log_;
     options.manual_time = true;
     options.seed = 1;
+    options.blocking_limit = {};
     options.stub_schemes = texts(file_.root().find("stub"));
     std::ranges::copy(setting_.stubs, std::back_inserter(options.stub_schemes));
     app_ = std::make_unique<App>(std::move(options));
@@ -117,6 +118,7 @@ class TestRun {
         std::make_shared<text_test::TestMocks>(file_, test_, app_->engine().context(), mock_names);
     mocks_->outside = setting_.outside;
     app_->registry().bind<TestDoubles>(TestDoubles::kName, mocks_);
+    if (setting_.setup) setting_.setup(*app_);
     bool fine = true;
     for (const std::string& name : texts(file_.root().find("routes"))) {
       const bool loaded = app_->load((folder / name).string());
@@ -309,7 +311,7 @@ RouteTestReport run_route_tests(const std::string& file, const std::string& filt
 RouteTestResult run_route_test(const std::string& file, size_t number, const TestSetting& setting) {
   RouteTestResult result;
   Diagnostics problems;
-  TestFile tests(file, problems);
+  TestFile tests(file, problems, setting.setup != nullptr);
   text_test::Coverage coverage;
   if (tests.read() && number < tests.tests().size())
     TestRun(tests, tests.tests()[number], problems, result, setting).run(coverage);

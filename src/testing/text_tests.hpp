@@ -11,6 +11,7 @@
 
 namespace drom {
 
+class App;
 class Engine;
 class TestDoubles;
 
@@ -43,6 +44,7 @@ struct TestSetting {
   TestDoubles* outside =
       nullptr;              // for the endpoints that the test does not mock, files and servers
   std::string folder = {};  // in which {{test.dir}} is made; empty: the temporary one
+  std::function<void(App&)> setup = {};  // adds the parts of a C++ program
 };
 // The test with this number, from 0. Mistakes in the file are among its problems.
 RouteTestResult run_route_test(const std::string& file, size_t number, const TestSetting& setting);

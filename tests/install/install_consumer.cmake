@@ -27,6 +27,15 @@ add_test(NAME foreign_projects COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_
   ${CMAKE_CXX_COMPILER} ${PROJECT_BINARY_DIR}/install_consumer/prefix)
 set_tests_properties(foreign_projects PROPERTIES LABELS repository FIXTURES_REQUIRED installed)
 
+if(DROM_POSTGRES AND NOT DROM_SANITIZE)
+  foreach(name cpp_slips embedded_service)
+    add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_LIST_DIR}/${name}_test.py
+      ${CMAKE_CXX_COMPILER} ${PROJECT_BINARY_DIR}/install_consumer/prefix)
+    set_tests_properties(${name} PROPERTIES LABELS system FIXTURES_REQUIRED installed
+      ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/system:${PROJECT_SOURCE_DIR}/tests/docs)
+  endforeach()
+endif()
+
 if(DROM_LAZY AND NOT DROM_SANITIZE)
   add_library(lazy_digits SHARED ${CMAKE_CURRENT_LIST_DIR}/lazy/library.cpp)
   add_library(lazy_calls STATIC ${CMAKE_CURRENT_LIST_DIR}/lazy/caller.cpp)

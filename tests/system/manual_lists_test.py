@@ -11,7 +11,7 @@ TYPE = re.compile(r"^(?:class|struct|enum class) (?:\[\[nodiscard\]\] )?(\w+)(?:
 
 
 def code(header):
-    return re.sub(r"//.*", "", (INCLUDE / header).read_text())
+    return re.sub(r"namespace [\w:]*cpp_detail \{(?s:.*?)// namespace.*|//.*", "", (INCLUDE / header).read_text())
 
 
 def names(text):

@@ -15,7 +15,7 @@ class Dice {
     if (attempts_.size() > 100'000) attempts_.clear();
     const std::string key(call.message.headers.text("Idempotency-Key"));
     uint64_t state = ++attempts_[key];
-    for (const char c : call.properties.find("seed")->to_text())
+    for (const char c : call.property<std::string>("seed"))
       state = Rng(state + static_cast<uint8_t>(c)).next();
     call.properties.set("dice", Rng(state).between(0, 99));
   }

@@ -1,11 +1,12 @@
 // Errors are values: a kind that selects the reaction (retry, dead letter, refuse to start), a
-// message, a location and a hint. Bad data never throws. Any thread.
+// message, a location and a hint. Any thread.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -77,9 +78,18 @@ struct Error {
   bool refused() const { return kind == ErrorKind::rejected || kind == ErrorKind::denied; }
   // "what (hint)" for logs.
   std::string message() const;
+
+  // Throws it as an Exception. Out of a function of a route, that fails the message with this error.
+  [[noreturn]] void raise() const;
+  struct Exception;
 };
 
-// A value or an Error. Check before use: accessing the wrong alternative aborts.
+struct Error::Exception : std::runtime_error {
+  explicit Exception(Error raised) : runtime_error(raised.message()), error(std::move(raised)) {}
+  Error error;
+};
+
+// A value or an Error. Reading the value of an error raises that error; error() of a value aborts.
 // It is a plain union because a std::variant for each T is slow to compile.
 template <class T>
 class [[nodiscard]] Result {
@@ -106,15 +116,15 @@ class [[nodiscard]] Result {
   explicit operator bool() const { return ok(); }
 
   T& value() & {
-    DROM_ASSERT(ok());
+    if (!ok_) error_.raise();
     return value_;
   }
   const T& value() const& {
-    DROM_ASSERT(ok());
+    if (!ok_) error_.raise();
     return value_;
   }
   T&& value() && {
-    DROM_ASSERT(ok());
+    if (!ok_) error_.raise();
     return std::move(value_);
   }
   T& operator*() & { return value(); }
@@ -163,6 +173,9 @@ class [[nodiscard]] Result<void> {
 
   bool ok() const { return !error_; }
   explicit operator bool() const { return ok(); }
+  void value() const {
+    if (error_) error_->raise();
+  }
   Error& error() {
     DROM_ASSERT(error_);
     return *error_;

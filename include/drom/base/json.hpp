@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "drom/base/converter.hpp"
 #include "drom/base/value.hpp"
 
 namespace drom {

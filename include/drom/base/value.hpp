@@ -5,6 +5,7 @@
 #pragma once
 
 #include <atomic>
+#include <concepts>
 #include <cstdint>
 #include <cstring>
 #include <memory>
@@ -69,11 +70,31 @@ class Value {
   Value(Decimal v) : decimal_(std::move(v)), tag_(Kind::decimal) {}           // NOLINT: implicit
   Value(std::string v);                                                       // NOLINT: implicit
   Value(std::string_view v);                                                  // NOLINT: implicit
-  Value(const char* v) : Value(std::string_view(v)) {}                        // NOLINT: implicit
+  Value(const char* v) : Value(v ? Value(std::string_view(v)) : Value()) {}   // NOLINT: implicit
   Value(Bytes v) : bytes_(std::move(v)), tag_(Kind::bytes) {}                 // NOLINT: implicit
   Value(WallTime v) : time_(v), tag_(Kind::time) {}                           // NOLINT: implicit
   Value(List v);                                                              // NOLINT: implicit
   Value(Object v);                                                            // NOLINT: implicit
+  // Templates, so that they add no conversions. Without them a pointer would become a bool.
+  // NOLINTBEGIN(google-explicit-constructor)
+  template <std::unsigned_integral N>
+    requires(sizeof(N) >= sizeof(int))
+  Value(N v) : Value(static_cast<int64_t>(v)) {
+    if (int_ < 0) *this = Decimal{std::to_string(v)};
+  }
+  // What find() has found, or null.
+  template <class T>
+    requires std::same_as<const T, const Value>
+  Value(T* v) : Value(v ? *v : Value()) {}
+  template <class T>
+    requires(!std::same_as<const T, const Value> && !std::same_as<const T, const char>)
+  [[deprecated("this pointer becomes true or false: write *pointer, or pointer != nullptr")]] Value(
+      T* v)
+      : Value(v != nullptr) {}
+  template <std::same_as<char> C>
+  [[deprecated("a char becomes its number: write a string, or an int")]] Value(C v)
+      : Value(int{v}) {}
+  // NOLINTEND(google-explicit-constructor)
   // A time that a database holds more exactly. Only that driver reads `detail`, to find the row again.
   Value(WallTime v, uint8_t detail) : time_(v), tag_(Kind::time), detail_(detail) {}
 
@@ -127,7 +148,7 @@ class Value {
   uint8_t time_detail() const { return tag_ == Kind::time ? detail_ : 0; }
   const List* as_list() const;
   const Object* as_object() const;
-  // Mutable access; copies shared data first. The kind must match.
+  // Mutable access; copies shared data first. Another kind raises an error of the kind data.
   List& list();
   Object& object();
   std::string& text();
@@ -148,6 +169,15 @@ class Value {
   std::optional<int64_t> to_int() const;    // from integers, whole decimals, digits in text
   std::optional<double> to_double() const;  // from any number or numeric text
   std::optional<bool> to_bool() const;      // from bool or the texts true/false (any case)
+
+  // From and to the types of base/converter.hpp. What is missing or has another type raises an error
+  // of the kind data, which names `what`. A std::optional is empty for what is missing or null.
+  template <class T>
+  static Value of(T&& value);
+  template <class T>
+  T get(std::string_view what = "the value") const;
+  template <class T>
+  T field(std::string_view name) const;  // of an object, or of its JSON text
 
   // Equal kind and value; numbers of different kinds compare by value.
   friend bool operator==(const Value& a, const Value& b);

@@ -56,7 +56,7 @@ class Mock {
   std::vector<Value> bodies() const;
 
   // Behaviour of the endpoint, from the next message on.
-  void reply(std::function<void(Exchange&)> function);  // runs on the event loop thread
+  void reply(cpp_detail::Callback<void(Exchange&)> function);  // runs on the event loop thread
   void fail_next(size_t count, Error error);
   void fail_when(Predicate predicate, Error error);
   void delay_next(size_t count, std::chrono::milliseconds delay);  // by the engine's clock

@@ -13,8 +13,16 @@ namespace drom {
 class OnException {
  public:
   explicit OnException(StepSpec& spec) : spec_(&spec) {}
-  OnException& handled(bool value = true);
-  OnException& continued(bool value = true);
+  OnException& handled(const cpp_detail::Switch& value = true);
+  OnException& continued(const cpp_detail::Switch& value = true);
+  template <std::convertible_to<Expr> P>
+  OnException& handled(P predicate) {
+    return with_predicate("handled", std::move(predicate));
+  }
+  template <std::convertible_to<Expr> P>
+  OnException& continued(P predicate) {
+    return with_predicate("continued", std::move(predicate));
+  }
   OnException& on_when(Expr predicate);
   OnException& maximum_redeliveries(int64_t count);  // -1: unlimited
   OnException& redelivery_delay(milliseconds delay);
@@ -24,12 +32,13 @@ class OnException {
   template <class F>
   OnException& steps(F body) {
     spec_->has_steps = true;
-    Steps inner(spec_->steps);
-    body(inner);
+    Steps::fill(*spec_, body, Steps(spec_->steps));
     return *this;
   }
 
  private:
+  OnException& with_predicate(std::string option, const Expr& predicate);
+
   StepSpec* spec_;
 };
 
@@ -39,7 +48,10 @@ class Route : public Steps {
   Route(RouteSpec& spec, Steps steps) : Steps(steps), spec_(&spec) {}
   // Call it right after from(); after a step, id() names that step.
   Route& route_id(std::string name);
-  Route& auto_startup(bool value);
+  Steps& id(std::string name) {
+    return spec_->steps.empty() ? route_id(std::move(name)) : Steps::id(std::move(name));
+  }
+  Route& auto_startup(const cpp_detail::Switch& value);
   OnException on_exception(std::string exceptions, Here here = Here::current());
   Route& dead_letter_channel(std::string uri, Named options = {}, Here here = Here::current());
   // onCompletion and interceptors of this route: `around().then("onCompletion", {}, body)`.

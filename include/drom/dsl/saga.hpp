@@ -14,7 +14,7 @@ namespace drom {
 
 class SagaSteps {
  public:
-  using Block = std::function<void(SagaSteps&)>;
+  using Block = cpp_detail::Callback<void(SagaSteps&)>;
   explicit SagaSteps(Steps& steps) : steps_(steps) {}
 
   SagaSteps& step(const std::string& name, const std::string& action, Here here = Here::current()) {
@@ -24,6 +24,12 @@ class SagaSteps {
                   Here here = Here::current()) {
     next().then("sagaStep", {{"name", name}}, action, here);
     return *this;
+  }
+  // The action takes the body as a type of the program, and returns the body for the next step.
+  template <class F>
+    requires(!std::invocable<F&, Steps&> && cpp_detail::Typed<F>)
+  SagaSteps& step(const std::string& name, F action, Here here = Here::current()) {
+    return step(name, [&](Steps& steps) { steps.process(std::move(action), here); }, here);
   }
   // Waits for saga:signal with this event.
   SagaSteps& wait(const std::string& event, Here here = Here::current()) {
@@ -122,7 +128,7 @@ class SagaSteps {
 // Adds the saga to `route`. Its timeout, options, deadline and result are set on what this returns:
 // timeout(), clause("option", ...), with("deadline", expression), with("result", expression).
 inline Steps named_saga(Steps route, std::string name, const Expr& correlation,
-                        const std::function<void(SagaSteps&)>& body, Here here = Here::current()) {
+                        const SagaSteps::Block& body, Here here = Here::current()) {
   const auto fill = [&body](Steps& steps) {
     SagaSteps saga(steps);
     body(saga);

@@ -2,7 +2,7 @@
 // plain data with the source location (std::source_location), so that errors read `main.cpp:14:7`.
 // Load time, one thread.
 //
-//   routes.from("direct:orders").id("orders")
+//   routes.from("direct:orders").route_id("orders")
 //       .unmarshal_json()
 //       .choice([](Choice& c) {
 //         c.when(simple("${body[total]} > 100"), [](Steps& s) { s.to("direct:large"); });
@@ -21,6 +21,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "drom/dsl/arguments.hpp"
+#include "drom/spi/event_mapping.hpp"
 #include "drom/spi/merge_function.hpp"
 #include "drom/spi/route_spec.hpp"
 
@@ -29,42 +31,6 @@ namespace drom {
 using namespace std::chrono_literals;  // NOLINT: `30s` comes with `using namespace drom`
 
 using Here = std::source_location;
-
-// Options and endpoint parameters by name.
-using Named = std::initializer_list<std::pair<std::string, std::string>>;
-
-// An expression of a step: made by the functions below or from a C++ callable
-// `Value(const Exchange&)` (predicates return bool).
-class Expr {
- public:
-  // Any registered language: `Expr("jsonpath", "$.a", {{"suppressExceptions", "true"}})`.
-  Expr(std::string language, std::string text, Named options = {}) {
-    spec_.language = std::move(language);
-    spec_.text = std::move(text);
-    spec_.options = options;
-  }
-  template <class F>
-    requires(std::invocable<const F&, const Exchange&> &&
-             !std::same_as<std::remove_cvref_t<F>, Expr>)
-  Expr(F function)  // NOLINT: implicit, so that a lambda reads like an expression
-      : Expr("native", "") {
-    spec_.native = make_expression(
-        [f = std::move(function)](const Exchange& exchange) { return Value(f(exchange)); });
-  }
-  const ExpressionSpec& spec() const { return spec_; }
-
- private:
-  ExpressionSpec spec_;
-};
-
-Expr simple(std::string text);
-Expr constant(std::string text);
-Expr constant(int64_t number);
-Expr jsonpath(std::string path);
-Expr header(std::string name);
-Expr exchange_property(std::string name);
-Expr variable(std::string name);
-Expr body();
 
 class Choice;
 class EndpointBuilder;  // drom/dsl/endpoint_builder.hpp
@@ -99,8 +65,7 @@ class Steps {
   Steps& marshal_json(Here here = Here::current());
   Steps& unmarshal_json(Here here = Here::current());
   Steps& convert_body_to(std::string type, Here here = Here::current());
-  // C++ code as a step. May throw to fail the exchange. Must not wait, unless it is a coroutine:
-  // `[](Exchange& exchange) -> async<> { ... }`.
+  // C++ code as a step, in the forms of spi/process_function.hpp. It must not block.
   Steps& process(ProcessFunction function, Here here = Here::current());
   template <WaitingFunction F>
   Steps& process(F function, Here here = Here::current()) {
@@ -172,7 +137,7 @@ class Steps {
   Steps& script(const Expr& expression, Here here = Here::current());
   Steps& throttle(const Expr& expression, Here here = Here::current());
   Steps& poll(std::string uri, Here here = Here::current());
-  using Block = std::function<void(Steps&)>;
+  using Block = cpp_detail::Callback<void(Steps&)>;
   Steps& aggregate(const Expr& correlation, std::string strategy, const Block& body,
                    Here here = Here::current());
   Steps& aggregate(const Expr& correlation, Merge function, const Block& body,
@@ -193,6 +158,24 @@ class Steps {
   Steps& clause(std::string name, Named options, std::string option, const Expr& expression,
                 Here here = Here::current());
 
+  // Adds the event that `make` returns to `outbox` ("outbox:orders"), in the open transaction. `make` is a
+  // function as for process(); an empty std::optional adds nothing. The body stays as it is.
+  template <class F>
+  Steps& publish(std::string outbox, F make, Here here = Here::current()) {
+    using Made = std::remove_cvref_t<cpp_detail::OutputOf<F>>;
+    using Event = typename decltype(std::optional(std::declval<Made>()))::value_type;
+    process(cpp_detail::adapt<cpp_detail::IntoEvent>(std::move(make)), here);
+    return send_event(std::move(outbox), cpp_detail::event_type<Event>(), cpp_detail::HasKey<Event>,
+                      !std::same_as<Made, Event>, here);
+  }
+  // Calls `handler` once for each event of the type that it takes, and then runs `body`, in one transaction with
+  // the idempotent repository `inbox`. Events of other types pass by.
+  template <cpp_detail::Typed F>
+  Steps& handle(std::string inbox, F handler, const Block& body = {}, Here here = Here::current()) {
+    return handle_event(std::move(inbox), cpp_detail::event_type<cpp_detail::InputOf<F>>(),
+                        std::move(handler), body, here);
+  }
+
   // Sets the id or another option of the most recently added step.
   Steps& id(std::string name);
   Steps& with(std::string option, std::string value);
@@ -212,10 +195,10 @@ class Steps {
   // Of split, multicast and recipient_list; timeout also of poll, poll_enrich and saga.
   Steps& aggregation_strategy(std::string name);
   Steps& timeout(milliseconds time);
-  Steps& fail_on_timeout(bool on = true);
-  Steps& stop_on_exception(bool on = true);
-  Steps& share_unit_of_work(bool on = true);
-  Steps& streaming(bool on = true);
+  Steps& fail_on_timeout(const cpp_detail::Switch& on = true);
+  Steps& stop_on_exception(const cpp_detail::Switch& on = true);
+  Steps& share_unit_of_work(const cpp_detail::Switch& on = true);
+  Steps& streaming(const cpp_detail::Switch& on = true);
   Steps& delimiter(std::string text);
   Steps& max_failed_records(int64_t count);
   // Of aggregate.
@@ -224,12 +207,12 @@ class Steps {
   Steps& completion_timeout(milliseconds time);
   Steps& completion_interval(milliseconds time);
   Steps& completion_predicate(const Expr& predicate);
-  Steps& force_completion_on_stop(bool on = true);
+  Steps& force_completion_on_stop(const cpp_detail::Switch& on = true);
   Steps& aggregation_repository(std::string name);
   // Of throttle.
   Steps& time_period(milliseconds time);
   Steps& correlation_expression(const Expr& key);
-  Steps& reject_execution(bool on = true);
+  Steps& reject_execution(const cpp_detail::Switch& on = true);
   // Of saga.
   Steps& compensation(std::string uri);
   Steps& completion(std::string uri);
@@ -243,15 +226,28 @@ class Steps {
 
  private:
   friend class Choice;
+  friend class OnException;
   friend class Try;
+  Steps& send_event(std::string outbox, const std::string& type, bool has_key, bool is_optional,
+                    Here here);
+  Steps& handle_event(std::string inbox, const std::string& type, ProcessFunction handler,
+                      const Block& body, Here here);
+  // An error that `body` returns fails the build.
+  template <class F, class Builder>
+  static void fill(StepSpec& step, F& body, Builder inner) {
+    try {
+      cpp_detail::call_checked(body, inner);
+    } catch (const Error::Exception& raised) {
+      step.error = std::make_shared<const Error>(raised.error);
+    }
+  }
   static void set(StepSpec& step, std::string option, std::string text, Here here);
   static void set_expression(StepSpec& step, const Expr& expression, Here here);
   Steps& named_value(std::string step, std::string name, const Expr& expression, Here here);
   template <class F>
   Steps& children(StepSpec& step, F& body) {
     step.has_steps = true;
-    Steps inner(step.steps);
-    body(inner);
+    fill(step, body, Steps(step.steps));
     return *this;
   }
 
@@ -265,14 +261,12 @@ class Choice {
   Choice& when(Expr predicate, F body, Here here = Here::current()) {
     StepSpec& clause = add("when", here);
     Steps::set_expression(clause, predicate, here);
-    Steps inner(clause.steps);
-    body(inner);
+    Steps::fill(*step_, body, Steps(clause.steps));
     return *this;
   }
   template <class F>
   Choice& otherwise(F body, Here here = Here::current()) {
-    Steps inner(add("otherwise", here).steps);
-    body(inner);
+    Steps::fill(*step_, body, Steps(add("otherwise", here).steps));
     return *this;
   }
 
@@ -287,8 +281,7 @@ class Try {
   // The guarded steps.
   template <class F>
   Try& steps(F body) {
-    Steps inner(step_->steps);
-    body(inner);
+    Steps::fill(*step_, body, Steps(step_->steps));
     return *this;
   }
   // `exceptions`: error kinds or Camel's class names, comma separated.
@@ -296,14 +289,12 @@ class Try {
   Try& do_catch(std::string exceptions, F body, Here here = Here::current()) {
     StepSpec& clause = add("doCatch", here);
     Steps::set(clause, "exception", std::move(exceptions), here);
-    Steps inner(clause.steps);
-    body(inner);
+    Steps::fill(*step_, body, Steps(clause.steps));
     return *this;
   }
   template <class F>
   Try& do_finally(F body, Here here = Here::current()) {
-    Steps inner(add("doFinally", here).steps);
-    body(inner);
+    Steps::fill(*step_, body, Steps(add("doFinally", here).steps));
     return *this;
   }
 
@@ -314,8 +305,8 @@ class Try {
 
 template <class F>
 Steps& Steps::choice(F body, Here here) {
-  Choice inner(add("choice", here));
-  body(inner);
+  StepSpec& step = add("choice", here);
+  fill(step, body, Choice(step));
   return *this;
 }
 
@@ -323,8 +314,7 @@ template <class F>
 Steps& Steps::do_try(F body, Here here) {
   StepSpec& step = add("doTry", here);
   step.has_steps = true;
-  Try inner(step);
-  body(inner);
+  fill(step, body, Try(step));
   return *this;
 }
 

@@ -1,7 +1,7 @@
 // The engine builds route specs into plans, runs them, and stops them without losing messages.
 // Routes run on the event loop of the caller of run(), the home shard, and with `threads` also on
 // further shards. Call order: construct, fill the registry, add(), build(), then run() or
-// start()/stop(). Only request_stop() is thread-safe.
+// start()/stop(). Only request_stop() is thread-safe; embedded.hpp has an engine for other threads.
 #pragma once
 
 #include <functional>
@@ -32,6 +32,8 @@ struct EngineOptions {
   // The most event loops that a route runs on; 0: one for each core that the process may use. All
   // of them call `properties` and `log`. With manual_time they take turns on one thread.
   size_t threads = 1;
+  // A C++ function that blocks its event loop for longer is named in the log, from another thread; 0: never.
+  milliseconds blocking_limit{500};
 };
 
 struct RoutePlacement {
@@ -80,7 +82,8 @@ class Engine {
   void request_stop();
 
   // Sends one exchange to an endpoint (`direct:orders`, `http://...`) and returns it as the target
-  // left it; errors are on the exchange.
+  // left it; errors are on the exchange. stop() waits for it, and refuses later ones with the kind cancelled, but
+  // for those that running routes can have made.
   async<Exchange> send(std::string uri, Exchange exchange);
   Exchange send_now(std::string uri, Exchange exchange);
   // Runs one exchange through the steps of a route, bypassing its source. Lets tests feed routes
@@ -96,6 +99,7 @@ class Engine {
                    Pace pace = Pace::virtual_time);
 
  private:
+  friend struct EngineInside;
   class Impl;
   std::unique_ptr<Impl> impl_;
 };

@@ -36,6 +36,8 @@ class EvalEnv {
   virtual std::string_view route_group(std::string_view) const { return {}; }
   // Takes the warnings about guesses. Null: they are dropped.
   virtual GuessSink* guess_sink() const { return nullptr; }
+  struct OwnCode;  // internal to the engine
+  virtual OwnCode* own_code() const { return nullptr; }
 };
 
 struct EvalScope {
@@ -98,7 +100,55 @@ const std::vector<std::string>& expression_languages();
 // The names of the options that a language takes.
 std::vector<std::string> expression_options(std::string_view language);
 
-// C++ callables as expressions.
+namespace cpp_detail {
+
+template <class F>
+using Evaluated = std::remove_cvref_t<CheckedResult<F, const Exchange&>>;
+template <class T>
+concept OtherPointer = std::is_pointer_v<T> && !std::is_convertible_v<T, const Value*> &&
+                       !std::is_convertible_v<T, const char*>;
+
+using UsedFunction = std::function<Value(const Exchange&, ExpressionUse)>;
+ExpressionPtr expression_of(UsedFunction function);
+
+template <class F>
+UsedFunction by_use(F function) {
+  return [own = std::move(function)](const Exchange& exchange,
+                                     [[maybe_unused]] ExpressionUse use) mutable -> Value {
+    using T = Evaluated<F>;
+    if constexpr (std::is_void_v<T>) {
+      static_assert(Fallible<std::invoke_result_t<F&, const Exchange&>>,
+                    "an expression returns a value");
+      cpp_detail::call_checked(own, exchange);
+      if (use == ExpressionUse::value)
+        Error(ErrorKind::bug, "the expression has returned no value", "use process()").raise();
+      return true;
+    } else if constexpr (OtherPointer<T>) {
+      return cpp_detail::call_checked(own, exchange) != nullptr;
+    } else {
+      if constexpr (std::is_arithmetic_v<T> || std::is_convertible_v<T, const Value*>)
+        if (use == ExpressionUse::predicate)
+          return static_cast<bool>(cpp_detail::call_checked(own, exchange));
+      return Value::of(cpp_detail::call_checked(own, exchange));
+    }
+  };
+}
+
+}  // namespace cpp_detail
+
+// C++ callables as expressions. They return what Value::of() takes, or a Result of it. As a predicate, a
+// pointer or a number counts as in an `if`.
 ExpressionPtr make_expression(std::function<Value(const Exchange&)> function);
+template <class F>
+  requires(!cpp_detail::OtherPointer<cpp_detail::Evaluated<F>>)
+ExpressionPtr make_expression(F function) {
+  return cpp_detail::expression_of(cpp_detail::by_use(std::move(function)));
+}
+template <class F>
+  requires cpp_detail::OtherPointer<cpp_detail::Evaluated<F>>
+[[deprecated("this pointer becomes true or false: return *pointer, or pointer != nullptr")]]
+ExpressionPtr make_expression(F function) {
+  return cpp_detail::expression_of(cpp_detail::by_use(std::move(function)));
+}
 
 }  // namespace drom

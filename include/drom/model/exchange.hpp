@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "drom/base/callback.hpp"
 #include "drom/base/error.hpp"
 #include "drom/base/time.hpp"
 #include "drom/base/value.hpp"
@@ -105,6 +106,30 @@ class Exchange {
   }
   // Resumes the exchange and makes its error available as ${exception.message}.
   void catch_error();
+
+  // As Value::get(): what is missing or has another type raises an error, which fails the message.
+  template <class T>
+  T body() const {
+    return message.body.get<T>("the body");
+  }
+  // For the sender: the body, unless the exchange has failed. Then it raises that error.
+  template <class T>
+  T reply() const {
+    if (error) error->raise();
+    return body<T>();
+  }
+  template <class T>
+  T header(std::string_view name) const {
+    return cpp_detail::read_named<T>(message.headers.find(name), "the header", name);
+  }
+  template <class T>
+  T property(std::string_view name) const {
+    return cpp_detail::read_named<T>(properties.find(name), "the property", name);
+  }
+  template <class T>
+  T variable(std::string_view name) const {
+    return cpp_detail::read_named<T>(variables.find(name), "the variable", name);
+  }
 
   Message message;
   Properties properties;

@@ -80,7 +80,10 @@ class UnitOfWork {
   std::vector<std::unique_ptr<DeferredAction>> take_deferred() { return std::move(deferred_); }
 
   // Runs `callback` after a successful commit. For caches that must hold only committed data.
-  void on_commit(std::function<void()> callback) { after_commit_.push_back(std::move(callback)); }
+  // An error that it returns or throws counts as that of a send after the commit.
+  void on_commit(cpp_detail::Callback<void()> callback) {
+    after_commit_.push_back(std::move(callback));
+  }
 
   Isolation isolation = Isolation::server_default;  // applies when the transaction opens
   bool has_parts = false;  // parts, branches or rounds share it, so more locks can follow
@@ -96,7 +99,7 @@ class UnitOfWork {
   std::string name_;
   std::unique_ptr<TransactionResource> resource_;
   std::vector<std::unique_ptr<DeferredAction>> deferred_;
-  std::vector<std::function<void()>> after_commit_;
+  std::vector<cpp_detail::Callback<void()>> after_commit_;
   bool rollback_only_ = false;
   bool committed_ = false;
 };

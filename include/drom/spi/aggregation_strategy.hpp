@@ -14,7 +14,7 @@ namespace drom {
 struct AggregationStrategy {
   // `merged` is empty for the first part. A failed part has its error set; return an exchange
   // without the error to ignore it. Returning a failed exchange or throwing fails the whole step.
-  std::function<Exchange(std::optional<Exchange> merged, Exchange part)> merge;
+  cpp_detail::Callback<Exchange(std::optional<Exchange> merged, Exchange part)> merge;
 };
 
 }  // namespace drom

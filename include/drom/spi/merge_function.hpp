@@ -1,17 +1,25 @@
 // A merge function in the fluent DSL, for split, multicast, recipient_list, aggregate and enrich. It
-// runs on the event loop thread, in the order of the parts, and must not wait. To fail, it throws.
+// runs on the event loop thread, in the order of the parts, and must not wait. To fail, it throws or returns a Result.
 // It must have no side effects: `aggregate` can call it again for the same message.
 #pragma once
 
 #include <type_traits>
 #include <utility>
 
+#include "drom/expr/expression.hpp"
 #include "drom/spi/aggregation_strategy.hpp"
 
 namespace drom {
 
 template <class F, class Returned, class... Arguments>
-concept CallableAs = std::is_same_v<std::invoke_result_t<F&, Arguments...>, Returned>;
+concept CallableAs = std::is_same_v<cpp_detail::CheckedResult<F, Arguments...>, Returned>;
+
+namespace cpp_detail {
+template <class F>
+concept MergesBodies = std::is_convertible_v<CheckedResult<F, Value, const Exchange&>, Value>;
+template <class F>
+concept MergesToPointer = OtherPointer<CheckedResult<F, Value, const Exchange&>>;
+}  // namespace cpp_detail
 
 // NOLINTBEGIN(google-explicit-constructor)
 // Exactly one member is set. The first two forms get no failed part: that fails the step.
@@ -21,18 +29,22 @@ struct Merge {
   Merge(F function) : in_place(std::move(function)) {}
   // Returns the new body. `old` is the last result; for the first part it is null.
   template <class F>
-    requires(!CallableAs<F, void, Exchange&, Exchange&> &&
-             std::is_invocable_r_v<Value, F&, Value, const Exchange&>)
+    requires(!CallableAs<F, void, Exchange&, Exchange&> && cpp_detail::MergesBodies<F> &&
+             !cpp_detail::MergesToPointer<F>)
   Merge(F function) : body(std::move(function)) {}
+  template <class F>
+    requires(!CallableAs<F, void, Exchange&, Exchange&> && cpp_detail::MergesToPointer<F>)
+  [[deprecated("this pointer becomes true or false: return *pointer, or pointer != nullptr")]]
+  Merge(F function)
+      : body(std::move(function)) {}
   // As an AggregationStrategy, which gets failed parts too.
   template <class F>
-    requires(!CallableAs<F, void, Exchange&, Exchange&> &&
-             !std::is_invocable_r_v<Value, F&, Value, const Exchange&> &&
+    requires(!CallableAs<F, void, Exchange&, Exchange&> && !cpp_detail::MergesBodies<F> &&
              CallableAs<F, Exchange, std::optional<Exchange>, Exchange>)
   Merge(F function) : strategy{std::move(function)} {}
 
-  std::function<void(Exchange& merged, Exchange& next)> in_place;
-  std::function<Value(Value old, const Exchange& next)> body;
+  cpp_detail::Callback<void(Exchange& merged, Exchange& next)> in_place;
+  cpp_detail::Callback<Value(Value old, const Exchange& next)> body;
   AggregationStrategy strategy;
 };
 // NOLINTEND(google-explicit-constructor)

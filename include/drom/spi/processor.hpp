@@ -14,6 +14,7 @@
 #include "drom/config/location.hpp"
 #include "drom/model/exchange.hpp"
 #include "drom/rt/async.hpp"
+#include "drom/spi/process_function.hpp"
 #include "drom/spi/scope.hpp"
 
 namespace drom {
@@ -101,43 +102,7 @@ class Pipeline final : public AsyncProcessor {
   bool plain_ = true;
 };
 
-// A C++ function as a processor; the form that users register and write in the fluent DSL.
-using ProcessFunction = std::function<void(Exchange&)>;
 std::unique_ptr<Processor> make_processor(ProcessFunction function);
-
-// A coroutine as a processor, called for one exchange at a time. State owned by the step, including
-// lambda captures, outlives each call.
-using ProcessCoroutine = std::function<async<>(Exchange&)>;
-
-template <class T>
-inline constexpr bool is_async = false;
-template <class T>
-inline constexpr bool is_async<async<T>> = true;
-// Callables that return async<> or async<Result<void>>, whose error fails the exchange.
-template <class F>
-concept WaitingFunction = is_async<std::invoke_result_t<F&, Exchange&>>;
-
-template <class F>
-async<> fail_by_result(F& function, Exchange& exchange) {
-  Result<void> done = co_await function(exchange);
-  if (!done) exchange.fail(std::move(done.error()));
-}
-
-// Wraps a coroutine as a ProcessFunction. Only make_process_step() can run it.
-template <WaitingFunction F>
-ProcessFunction as_process_function(F function) {
-  using Returned = std::invoke_result_t<F&, Exchange&>;
-  if constexpr (std::is_same_v<Returned, async<>>) {
-    return ProcessCoroutine(std::move(function));
-  } else {
-    static_assert(std::is_same_v<Returned, async<Result<void>>>,
-                  "a processor that waits returns async<> or async<Result<void>>");
-    return ProcessCoroutine([f = std::move(function)](Exchange& exchange) mutable {
-      return fail_by_result(f, exchange);
-    });
-  }
-}
-
 // Creates a step from a plain function or a wrapped coroutine.
 Step make_process_step(ProcessFunction function);
 

@@ -237,6 +237,16 @@ class Registry {
     if (watcher_) watcher_(PartKind::bean, name, {});
     return static_cast<T*>(it->second.get());
   }
+  // As find(), but a missing bean raises an error of the kind config.
+  template <class T>
+  T& get(std::string_view name) const {
+    T* const found = find<T>(name);
+    if (!found)
+      Error(ErrorKind::config, "no bean of this type has the name '" + std::string(name) + "'",
+            "declare it; the beans of routes exist from build() on")
+          .raise();
+    return *found;
+  }
   template <class T>
   std::vector<std::string> names() const {
     std::vector<std::string> out;
@@ -247,7 +257,8 @@ class Registry {
 
   // Several threads (EngineOptions::threads). Calls `fill` now, and again for the registry of each
   // further thread. A route that uses anything registered elsewhere stays on the thread of run().
-  void per_thread(std::function<void(Registry&)> fill);
+  // An error that `fill` returns fails the build.
+  void per_thread(cpp_detail::Callback<void(Registry&)> fill);
   // Inside per_thread(): a copy of this component, step, format, language or bean type on each
   // thread gives the results of a single one. Beans and functions need no such declaration.
   void allow_copies(PartKind kind, std::string name);
@@ -256,6 +267,7 @@ class Registry {
 
   // For the engine. The result has what per_thread() makes, and copies of the other functions.
   Registry for_another_thread() const;
+  const std::vector<Error>& fill_errors() const { return fill_errors_; }
   // Reports each look-up of a bean, function or format, and each expression with its text.
   using Watcher = std::function<void(PartKind kind, std::string_view name, std::string_view text)>;
   // What is added from here on counts as made for each thread.
@@ -266,6 +278,7 @@ class Registry {
   void note_added(PartKind kind, const std::string& name);
 
   std::vector<std::function<void(Registry&)>> fills_;
+  std::vector<Error> fill_errors_;
   bool filling_ = false;
   PartNames copied_, single_;
   Watcher watcher_;

@@ -20,8 +20,9 @@ struct StepSpec {
   std::vector<OptionText> parameters;  // endpoint parameters of to, toD, from
   std::vector<StepSpec> steps;
   std::vector<StepSpec> clauses;
-  bool has_steps = false;    // `steps` was written, even if empty
-  ProcessFunction function;  // C++ DSL: process([](Exchange&) {...})
+  bool has_steps = false;                   // `steps` was written, even if empty
+  ProcessFunction function;                 // C++ DSL: process([](Exchange&) {...})
+  std::shared_ptr<const Error> error = {};  // C++ DSL: returned by the function that adds its steps
 
   const OptionText* find(std::string_view option) const;
   std::string_view text(std::string_view option) const;  // "" when absent

@@ -4,21 +4,16 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdio>
-#include <filesystem>
 #include <set>
 
-#include "app/property_files.hpp"
 #include "app/threads_option.hpp"
 #include "config/properties.hpp"
 #include "config/suggest.hpp"
-#include "engine/catalog/catalog.hpp"
 #include "observe/spd_log.hpp"
 #include "rt/files/text_file.hpp"
 
 namespace drom::cli {
 namespace {
-
-namespace fs = std::filesystem;
 
 LogLevel parse_log_level(const std::string& text) {
   for (const auto& [name, level] :
@@ -74,43 +69,7 @@ void warn_of_unused(const Defines& defines, const std::set<std::string, std::les
   }
 }
 
-void note_unread_properties(Inputs& inputs) {
-  if (inputs.property_files.empty()) return;
-  Diagnostics ignored;  // loading reports them
-  const auto properties = load_properties(inputs.defines, inputs.folders, ignored);
-  std::set<fs::path> read;
-  for (const std::string& file : property_files(*properties, inputs.folders))
-    read.insert(fs::path(file).lexically_normal());
-  for (const fs::path file : inputs.property_files) {
-    if (read.contains(file.lexically_normal())) continue;
-    const bool beside =
-        read.contains((file.parent_path() / "application.properties").lexically_normal());
-    inputs.notes.push_back({file.string() + " is skipped: " +
-                            (beside ? "camel.main.profile does not name it"
-                                    : "no route file lies in or below its folder")});
-  }
-}
-
-bool is_scheme(const std::string& name) {
-  Registry registry;
-  register_builtin(registry);
-  return name == "*" || registry.component(name) || catalog::find(catalog::Kind::component, name);
-}
-
 }  // namespace
-
-bool expand(const std::vector<std::string>& names, Wanted wanted, FoundFiles& out) {
-  const Result<void> found = find_files(names, wanted, out);
-  if (found) return true;
-  print_notes(out.notes);
-  std::fprintf(stderr, "error: %s\n", found.error().message().c_str());
-  return false;
-}
-
-void print_notes(const std::vector<FileNote>& notes) {
-  for (const FileNote& note : notes)
-    std::fprintf(stderr, "%s: %s\n", note.warning ? "warning" : "note", note.text.c_str());
-}
 
 void add_file_options(CLI::App& verb, FileOptions& options, bool logging) {
   verb.add_option("files", options.files, "Route files in YAML, or folders of them")
@@ -148,43 +107,6 @@ void add_threads_option(CLI::App& verb, size_t& threads, const std::string& help
       ->default_str("1");
 }
 
-bool split_defines(const std::vector<std::string>& texts, Defines& out) {
-  for (const std::string& text : texts) {
-    const size_t equals = text.find('=');
-    if (equals == std::string::npos || equals == 0) {
-      std::fprintf(stderr, "error: -D %s: expected NAME=VALUE\n", text.c_str());
-      return false;
-    }
-    out.emplace_back(text.substr(0, equals), text.substr(equals + 1));
-  }
-  return true;
-}
-
-void print_problems(const Diagnostics& diagnostics) {
-  const std::string text = diagnostics.render();
-  std::fputs(text.c_str(), stderr);
-}
-
-int read_inputs(const FileOptions& options, Inputs& out) {
-  std::vector<std::string> names, texts = options.defines;
-  out.stubs = options.stubs;
-  // `-D a=1 b=2` and `--stub kafka sql` set both.
-  for (const std::string& name : options.files) {
-    std::error_code ec;
-    const bool exists = fs::exists(name, ec);
-    if (!exists && !options.stubs.empty() && is_scheme(name)) {
-      out.stubs.push_back(name);
-    } else {
-      (exists || name.find('=') == std::string::npos ? names : texts).push_back(name);
-    }
-  }
-  if (names.empty()) names = options.files;
-  if (!split_defines(texts, out.defines)) return kUsage;
-  if (!expand(names, Wanted::routes, out)) return out.is_unsafe ? kConfig : kNoInput;
-  note_unread_properties(out);
-  return kOk;
-}
-
 std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine_options,
                                 int& exit_code, const Loading& loading) {
   Inputs inputs;
@@ -195,6 +117,7 @@ std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine
   const auto properties =
       std::make_shared<AskedProperties>(load_properties(inputs.defines, inputs.folders, problems));
   engine_options.properties = properties;
+  engine_options.blocking_limit = {};  // route files have no functions of a program
   engine_options.stub_schemes = inputs.stubs;
   if (!engine_options.log)
     engine_options.log = make_log(parse_log_level(options.log_level),

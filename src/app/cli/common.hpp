@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "app/route_files.hpp"
+#include "app/command_inputs.hpp"
 #include "drom/app.hpp"
 
 namespace CLI {
@@ -20,27 +20,8 @@ inline constexpr bool kOptimized = true;
 inline constexpr bool kOptimized = false;
 #endif
 
-// sysexits.h, so that scripts can tell a wrong call from a wrong file.
-inline constexpr int kOk = 0;
-inline constexpr int kFailed = 1;
-inline constexpr int kUsage = 64;
-inline constexpr int kNoInput = 66;
-inline constexpr int kConfig = 78;
-
 // Runs `drom` and returns the exit code. Called by main() of drom and drom-chaos.
 int run_program(int argc, char** argv);
-
-// find_files(). Prints an error, with the notes, and returns false if it fails.
-bool expand(const std::vector<std::string>& names, Wanted wanted, FoundFiles& out);
-void print_notes(const std::vector<FileNote>& notes);
-
-struct FileOptions {
-  std::vector<std::string> files;    // YAML files or folders
-  std::vector<std::string> defines;  // name=value
-  std::vector<std::string> stubs;    // schemes, or *
-  std::string log_level = "info";
-  std::string log_format = "text";
-};
 
 // Adds FILE..., -D, and with `logging` --log-level and --log-format.
 void add_file_options(CLI::App& verb, FileOptions& options, bool logging);
@@ -57,21 +38,6 @@ struct Loading {
 // to end.
 std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine_options,
                                 int& exit_code, const Loading& loading = {});
-
-// Prints diagnostics on standard error, warnings too.
-void print_problems(const Diagnostics& diagnostics);
-
-// Splits "name=value" texts; prints an error for a malformed one.
-using Defines = std::vector<std::pair<std::string, std::string>>;
-bool split_defines(const std::vector<std::string>& texts, Defines& out);
-
-// What the file options mean, with folders expanded.
-struct Inputs : FoundFiles {
-  Defines defines;
-  std::vector<std::string> stubs;
-};
-// Returns kOk, or an exit code after it has printed the error.
-int read_inputs(const FileOptions& options, Inputs& out);
 
 // Each verb adds itself to the command line; the code to exit with is stored in `exit_code` when
 // the verb was called.

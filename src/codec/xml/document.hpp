@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/c_locale.hpp"
 #include "drom/base/value.hpp"
 
 namespace drom::xml {
@@ -39,6 +40,7 @@ class Silence {
 
   xmlGenericErrorFunc handler_;
   void* context_;
+  CLocale locale_;  // the library writes numbers with printf
 };
 
 // Loads and initialises the library.

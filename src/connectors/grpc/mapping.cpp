@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "model/header_nature.hpp"
 #include "net/http/wire/header_rules.hpp"
@@ -80,7 +81,7 @@ bool is_of_the_protocol(std::string_view name) {
 void add_metadata(const Headers::Entry& header, Metadata& out, Log& log) {
   if (is_local_header(header)) return;
   std::string name = header.first;
-  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  for (char& c : name) c = small_letter(c);
   if (is_of_the_protocol(name)) return;
   const bool named =
       !name.empty() &&

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "codec/options.hpp"
 #include "codec/protobuf/proto_text.hpp"
@@ -150,7 +151,7 @@ std::string java_name(std::string_view method) {
   bool word = false;
   for (const unsigned char c : method) {
     if (c != '_')
-      out += static_cast<char>(out.empty() ? std::tolower(c) : word ? std::toupper(c) : c);
+      out += static_cast<char>(out.empty() ? small_letter(c) : word ? capital_letter(c) : c);
     word = c == '_';
   }
   return out;

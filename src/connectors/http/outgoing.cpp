@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "model/attachment.hpp"
 #include "model/header_nature.hpp"
 #include "model/typed_body.hpp"
@@ -137,7 +138,7 @@ std::string written_method(const Headers& headers) {
   for (const Headers::Entry& entry : headers)
     if (entry.origin == HeaderOrigin::route && iequals(entry.first, "CamelHttpMethod"))
       out = entry.second.raw() == headers.text(kWrittenMethod) ? entry.second.raw() : "";
-  for (char& c : out) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  for (char& c : out) c = capital_letter(c);
   return parse_method(out) == Method::unknown ? "" : out;
 }
 

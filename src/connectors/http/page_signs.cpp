@@ -14,7 +14,7 @@ constexpr int kEnvelopeDepthMax = 6;
 std::string word_of(std::string_view name) {
   std::string out;
   for (const unsigned char c : name)
-    if (c != '_' && c != '-' && c != '.' && c != '@') out += static_cast<char>(std::tolower(c));
+    if (c != '_' && c != '-' && c != '.' && c != '@') out += small_letter(c);
   return out;
 }
 

@@ -2,12 +2,15 @@
 
 #include <cstdio>
 
+#include "base/c_locale.hpp"
+
 namespace drom {
 namespace {
 
 std::string per_second(int64_t messages, nanoseconds time) {
   const double seconds = std::chrono::duration<double>(time).count();
   char buffer[40];
+  const CLocale locale;
   std::snprintf(buffer, sizeof buffer, "%.2f", seconds > 0 ? double(messages) / seconds : 0.0);
   return buffer;
 }

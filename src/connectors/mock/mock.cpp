@@ -208,7 +208,7 @@ std::vector<Value> Mock::bodies() const {
   return out;
 }
 
-void Mock::reply(std::function<void(Exchange&)> function) {
+void Mock::reply(cpp_detail::Callback<void(Exchange&)> function) {
   const std::lock_guard lock(mutex_);
   reply_ = std::move(function);
 }

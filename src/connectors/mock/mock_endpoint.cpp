@@ -1,5 +1,6 @@
 // mock: records messages for tests. The test API is in drom/connectors/mock.hpp.
 // Also binds the Mocks of this registry.
+#include "base/thrown.hpp"
 #include "drom/connectors/mock.hpp"
 #include "drom/spi/build_context.hpp"
 #include "spi/delivery_semantics.hpp"
@@ -22,7 +23,11 @@ class MockProducer final : public Producer {
         continue;
       }
       mock_.take(exchange);
-      if (decision.reply) decision.reply(exchange);
+      try {
+        if (decision.reply) decision.reply(exchange);
+      } catch (...) {
+        exchange.fail(caught_error("the reply of the mock threw"));
+      }
     }
   }
 

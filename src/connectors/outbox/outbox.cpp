@@ -128,7 +128,7 @@ class OutboxEndpoint final : public Endpoint,
           "rows of table " + options_.table + " are written by the application that owns it",
           "format=drom has a table to write to; `to: sql:INSERT ...` writes to any other");
     OutboxOptions options = options_;
-    if (!options.type) options.type = type_of_sent_on();
+    if (!options.type && !options.payload) options.type = type_of_sent_on();
     return with_call_ids(
         outbox::make_producer(services_, options), context_,
         {.endpoint = options_.uri, .service = options_.uri, .message_ids = false, .stores = true});
@@ -278,6 +278,7 @@ Result<OutboxOptions> read_options(const Config& config) {
   options.event_id = config.expression("eventId");
   options.delay = config.expression("delay");
   options.time_to_live = config.expression("timeToLive");
+  options.payload = config.expression("payload");
   options.headers = config.list("headers");
   options.policy = relay_policy(config);
   Result<std::optional<ForeignTable>> foreign = foreign_table(config, options.table);

@@ -213,11 +213,12 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
 
   Result<sql::Command> row(const Exchange& exchange, const Scope& scope) const {
     const EvalScope eval = scope.eval();
-    Value key(exchange.key), type, event_id, delay, time_to_live;
+    Value key(exchange.key), type, event_id, delay, time_to_live, payload;
     for (auto& [expression, target] :
          {std::pair(&options_.key, &key), std::pair(&options_.type, &type),
           std::pair(&options_.event_id, &event_id), std::pair(&options_.delay, &delay),
-          std::pair(&options_.time_to_live, &time_to_live)}) {
+          std::pair(&options_.time_to_live, &time_to_live),
+          std::pair(&options_.payload, &payload)}) {
       if (!*expression) continue;
       Result<Value> value = (*expression)->evaluate(exchange, eval);
       if (!value) return std::move(value.error());
@@ -227,12 +228,18 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
     if (!ms) return std::move(ms.error());
     Result<Value> live = wait_ms("timeToLive", time_to_live, clock_.wall(), eval);
     if (!live) return std::move(live.error());
-    StoredBody body = store_body(exchange.message.body);
+    if (options_.payload && payload.is_null())
+      return Error(ErrorKind::data, "the option payload has given nothing",
+                   "for a tombstone, remove it and send a null body");
+    StoredBody body = store_body(options_.payload ? payload : exchange.message.body);
     if (!options_.event_id && repeats_ids_)
       event_id = repeatable_id(exchange, scope, filter_, key, type,
                                body.text.is_null() ? body.bytes : body.text);
-    Value headers =
-        store_headers(exchange.message.headers, filter_, body.json, exchange.caught.get());
+    std::optional<Headers> untyped;
+    if (options_.payload && exchange.message.headers.find("content-type"))
+      untyped.emplace(exchange.message.headers).erase("content-type");
+    Value headers = store_headers(untyped ? *untyped : exchange.message.headers, filter_, body.json,
+                                  exchange.caught.get());
     sql::Command out;
     out.sql = insert_;
     out.params = {text_or_null(event_id), store_key(key),        text_or_null(type),

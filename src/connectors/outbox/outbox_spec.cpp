@@ -66,6 +66,11 @@ std::vector<OptionSpec> producer_part() {
            "the moment: a time, an ISO 8601 text or milliseconds since 1970. It does not hold back "
            "other events of its key.",
        .example = "30m"},
+      {.name = "payload",
+       .type = OptionType::expression,
+       .doc =
+           "What is stored instead of the body, without the message's Content-Type. It must not be null.",
+       .example = "${variable.event}"},
       {.name = "timeToLive",
        .type = OptionType::expression,
        .doc =

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "connectors/redis/message.hpp"
 #include "spi/kept_form.hpp"
@@ -13,7 +14,7 @@ namespace {
 constexpr std::string_view kCamel = "CamelRedis.";
 constexpr double kBlockMaxS = 1e9;
 
-char capital(char c) { return static_cast<char>(std::toupper(static_cast<unsigned char>(c))); }
+char capital(char c) { return capital_letter(c); }
 
 // Writes the words of one command. The first problem is kept, and the rest is discarded with it.
 class RequestWriter {

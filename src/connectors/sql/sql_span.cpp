@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
+
 namespace drom::sqlc {
 namespace {
 
@@ -47,7 +49,7 @@ std::string table_of(std::string_view text, std::string_view operation) {
 SpanFacts statement_facts(const SqlText& text, const std::string& data_source) {
   const std::string shown = without_literals(text);
   std::string operation = name_after(shown, "");
-  for (char& c : operation) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  for (char& c : operation) c = capital_letter(c);
   const std::string table = table_of(shown, operation);
   const std::string system = sql::Syntax::of(text.dialect).telemetry_name();
   SpanFacts out{operation.empty() ? system : operation, SpanKind::client};

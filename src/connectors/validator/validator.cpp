@@ -7,6 +7,7 @@
 
 #include <mutex>
 
+#include "base/c_locale.hpp"
 #include "codec/xml/document.hpp"
 
 namespace drom {
@@ -46,6 +47,7 @@ Result<std::shared_ptr<xmlSchema>> load_schema(const std::filesystem::path& path
       xmlSchemaNewParserCtxt(std::filesystem::absolute(path, ignored).c_str()),
       xmlSchemaFreeParserCtxt);
   xmlSchemaSetParserStructuredErrors(parser.get(), collect, &findings);
+  const CLocale locale;
   std::shared_ptr<xmlSchema> schema(xmlSchemaParse(parser.get()), xmlSchemaFree);
   xmlSetStructuredErrorFunc(nullptr, nullptr);
   xmlSetExternalEntityLoader(previous);
@@ -62,6 +64,7 @@ Result<void> validate(xmlSchema* schema, const Value& value) {
   Findings findings;
   const Owned<xmlSchemaValidCtxt> run(xmlSchemaNewValidCtxt(schema), xmlSchemaFreeValidCtxt);
   xmlSchemaSetValidStructuredErrors(run.get(), collect, &findings);
+  const CLocale locale;
   if (xmlSchemaValidateDoc(run.get(), document->get()) == 0) return {};
   const std::string subject = "the XML does not match the schema";
   const Result<void> clean = findings.result(subject);

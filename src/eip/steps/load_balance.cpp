@@ -1,6 +1,7 @@
 // Load Balancer: each child is a target. machines/balancer.hpp decides which one gets a message.
 #include <algorithm>
 
+#include "base/thrown.hpp"
 #include "config/identifiers.hpp"
 #include "config/option_value.hpp"
 #include "drom/spi/step_functions.hpp"
@@ -55,10 +56,8 @@ class ToOne final : public AsyncProcessor {
       if (target < targets_.size()) return target;
       return Error(ErrorKind::bug, "the load balancer chose target " + std::to_string(target),
                    "return a number below " + std::to_string(targets_.size()));
-    } catch (const std::exception& e) {
-      return Error(ErrorKind::bug, std::string("the load balancer threw: ") + e.what());
     } catch (...) {
-      return Error(ErrorKind::bug, "the load balancer threw");
+      return caught_error("the load balancer threw");
     }
   }
 

@@ -2,6 +2,7 @@
 // fluent DSL carries along. What the function throws fails the exchange.
 #include "eip/bean_methods.hpp"
 #include "eip/named_bean.hpp"
+#include "spi/test_doubles.hpp"
 
 namespace drom {
 namespace {
@@ -50,9 +51,12 @@ const ProcessFunction* find_function(const Config& config, const std::string& me
 
 Step make_call(const StepSpec& spec, const Config& config, BuildContext& context,
                const std::string& method) {
-  if (spec.function) return make_process_step(spec.function);
-  const ProcessFunction* const function = find_function(config, method, spec, context);
-  return function ? make_process_step(*function) : Step();
+  const ProcessFunction* const function =
+      spec.function ? &spec.function : find_function(config, method, spec, context);
+  if (!function) return {};
+  TestDoubles* const doubles = TestDoubles::of(context);
+  Step step = make_process_step(*function);
+  return doubles ? doubles->watch_function(std::move(step), spec.where) : std::move(step);
 }
 Step make_process(const StepSpec& spec, const Config& config, BuildContext& context) {
   return make_call(spec, config, context, {});

@@ -3,6 +3,8 @@
 #include <cmath>
 #include <list>
 
+#include "base/c_locale.hpp"
+#include "base/thrown.hpp"
 #include "drom/spi/step_functions.hpp"
 #include "eip/named_bean.hpp"
 #include "expr/doubts.hpp"
@@ -40,6 +42,7 @@ Key key_of(const Value& item, size_t position) {
 }
 
 Result<List> sorted(const List& items) {
+  const CLocale locale;
   std::vector<Key> keys;
   keys.reserve(items.size());
   const auto first = std::ranges::find_if_not(items, &Value::is_null);
@@ -67,10 +70,8 @@ Result<List> sorted(List items, const Comparator& comparator) {
     list.sort(std::cref(comparator.less));
     std::ranges::move(list, items.begin());
     return items;
-  } catch (const std::exception& e) {
-    return Error(ErrorKind::bug, std::string("the comparator threw: ") + e.what());
   } catch (...) {
-    return Error(ErrorKind::bug, "the comparator threw");
+    return caught_error("the comparator threw");
   }
 }
 

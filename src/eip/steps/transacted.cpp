@@ -213,10 +213,8 @@ class Transacted final : public AsyncProcessor {
       co_return false;
     }
     Result<void> committed = co_await unit.commit();
-    if (committed) {
-      co_await send_deferred(unit, batch);
-      co_return true;
-    }
+    if (unit.committed()) co_await send_deferred(unit, batch);
+    if (committed) co_return true;
     if (!can_be_committed(unit, committed.error())) co_return false;
     // The rows are or can be committed, so leave the retry to the source and the inbox.
     for (Exchange& exchange : batch) exchange.fail(committed.error());
@@ -278,7 +276,7 @@ class Transacted final : public AsyncProcessor {
     }
     Result<void> committed = co_await unit.commit();
     if (plan.finish) plan.finish(exchange);
-    if (committed && batch_.size > 1) co_await send_deferred(unit, std::span(&exchange, 1));
+    if (unit.committed() && batch_.size > 1) co_await send_deferred(unit, std::span(&exchange, 1));
     if (committed) co_return;
     if (!can_be_committed(unit, committed.error())) note_rollback(probe_, exchange);
     exchange.fail(std::move(committed.error()));

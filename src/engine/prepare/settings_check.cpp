@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "config/properties.hpp"
 #include "config/suggest.hpp"
@@ -104,7 +105,7 @@ bool has_word(std::string_view name, std::string_view words) {
       std::ranges::none_of(name, [](unsigned char c) { return std::islower(c) != 0; });
   std::string parts = "-" + (capitals ? std::string(name) : dashed(name));
   std::ranges::transform(parts, parts.begin(), [](unsigned char c) {
-    return std::isalnum(c) != 0 ? static_cast<char>(std::tolower(c)) : '-';
+    return std::isalnum(c) != 0 ? small_letter(c) : '-';
   });
   const std::string folded = folded_setting(name);
   return std::ranges::any_of(split_list(words), [&](const std::string& word) {
@@ -220,9 +221,8 @@ class SettingsCheck {
     std::string scheme(rest.substr(0, rest.find_first_of("._")));
     for (size_t end = 0; (end = rest.find('_', end + 1)) != std::string_view::npos;) {
       std::string longer(rest.substr(0, end));
-      std::ranges::transform(longer, longer.begin(), [](unsigned char c) {
-        return c == '_' ? '-' : static_cast<char>(std::tolower(c));
-      });
+      std::ranges::transform(longer, longer.begin(),
+                             [](unsigned char c) { return c == '_' ? '-' : small_letter(c); });
       if (context_.registry().component(longer)) scheme = longer;
     }
     if (context_.endpoints().stubbed(scheme)) return;

@@ -52,6 +52,10 @@ bool parse_pattern(std::string_view text, std::vector<std::pair<int64_t, millise
 bool holds(const ExpressionPtr& predicate, const Exchange& exchange, const Scope& scope) {
   if (!predicate) return false;
   const Result<bool> result = predicate->matches(exchange, scope.eval());
+  if (!result)
+    scope.log.warn(scope.route,
+                   "a predicate of the error handler has failed, and counts as false: " +
+                       result.error().message());
   return result.ok() && *result;
 }
 

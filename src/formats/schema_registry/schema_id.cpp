@@ -2,6 +2,8 @@
 
 #include <cctype>
 
+#include "base/text.hpp"
+
 namespace drom::schema_registry {
 namespace {
 
@@ -69,7 +71,7 @@ std::string guid_id(std::string_view guid) {
   size_t count = 0;
   for (const unsigned char letter : guid) {
     if (letter == '-') continue;
-    const size_t digit = kDigits.find(static_cast<char>(std::tolower(letter)));
+    const size_t digit = kDigits.find(small_letter(letter));
     if (digit == std::string_view::npos) return {};
     if (count++ % 2 == 0) out += '\0';
     out.back() = static_cast<char>(out.back() << 4 | digit);

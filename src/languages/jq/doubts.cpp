@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ctime>
 
+#include "base/c_locale.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "expr/doubts.hpp"
@@ -219,6 +220,7 @@ std::optional<Doubt> doubt_of_least(const Value& keys) {
 
 std::optional<Doubt> doubt_of_parsing(const std::string& text, const std::string& format) {
   std::tm date{};
+  const CLocale locale;
   const char* const rest = strptime(text.c_str(), format.c_str(), &date);
   if (!rest) return std::nullopt;
   if (1900 + int64_t{date.tm_year} > 9999) return Doubt::milliseconds;

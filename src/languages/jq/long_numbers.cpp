@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "base/c_locale.hpp"
 #include "expr/compare.hpp"
 #include "expr/scan.hpp"
 
@@ -14,6 +15,7 @@ namespace {
 // Also for numbers outside the range of doubles.
 double nearest(const Value& number) {
   if (const std::optional<double> near = number.to_double()) return *near;
+  const CLocale locale;
   return std::strtod(number.to_text().c_str(), nullptr);
 }
 
@@ -29,6 +31,7 @@ bool differ_by_rounding(double a, double b) {
 bool has_few_digits(double number) {
   char text[32] = {};
   std::to_chars(text, std::end(text) - 1, number, std::chars_format::general, 15);
+  const CLocale locale;
   return std::isnormal(number) && std::strtod(text, nullptr) == number;
 }
 

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <unordered_map>
 
+#include "base/c_locale.hpp"
 #include "languages/lua/arena.hpp"
 #include "languages/lua/guards.hpp"
 #include "languages/lua/run.hpp"
@@ -90,6 +91,7 @@ InProcess::InProcess(std::string text, int64_t steps_max, milliseconds time_max)
       id_(next_script_id()) {}
 
 std::optional<Result<Value>> InProcess::run(bool script, const Sandbox::Ask& ask) const {
+  const CLocale locale;
   thread_local Images images;
   const int64_t hook_steps = std::min(steps_, kStepsOfHook);
   const bool light = steps_ == kStepsInProcess;  // a change of the hook loses up to one count

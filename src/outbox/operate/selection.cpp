@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/view.hpp"
@@ -66,10 +67,10 @@ std::vector<std::string> spellings(const std::string& event_id) {
   if (!is_guid(event_id)) return {event_id};
   std::string bare, upper;
   for (const unsigned char c : event_id)
-    if (c != '-') bare += static_cast<char>(std::tolower(c));
+    if (c != '-') bare += small_letter(c);
   std::string dashed = bare;
   for (const size_t at : {8, 13, 18, 23}) dashed.insert(at, 1, '-');
-  for (const unsigned char c : dashed) upper += static_cast<char>(std::toupper(c));
+  for (const unsigned char c : dashed) upper += capital_letter(c);
   return {bare, dashed, upper, event_id};
 }
 

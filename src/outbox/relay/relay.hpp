@@ -58,6 +58,7 @@ struct OutboxOptions {
   ExpressionPtr event_id;
   ExpressionPtr delay;
   ExpressionPtr time_to_live;
+  ExpressionPtr payload;  // null: the body
   std::vector<std::string> headers;
   // Consumer.
   std::string subscriber;    // empty: the events are this relay's alone

@@ -1,6 +1,7 @@
 #include "saga/run/blocks.hpp"
 
 #include "base/answer.hpp"
+#include "base/text.hpp"
 #include "saga/run/run.hpp"
 
 namespace drom::saga {
@@ -20,7 +21,7 @@ constexpr const char* kAddBlock =
 
 Error too_late(const std::string& verb, Status status) {
   std::string name(name_of(status));
-  for (char& c : name) c = static_cast<char>(std::toupper(c));
+  for (char& c : name) c = capital_letter(c);
   return saga_error("Cannot " + verb + ": status is " + name,
                     "its timeout has passed, or another step or an operator has ended the saga");
 }

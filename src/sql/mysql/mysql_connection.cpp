@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "rt/failpoint.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/dialect/syntax.hpp"
@@ -22,7 +23,7 @@ bool changes_rows(std::string_view sql) {
   std::string word;
   for (const char c : sql) {
     if (std::isalpha(static_cast<unsigned char>(c)) != 0) {
-      word += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+      word += small_letter(c);
     } else if (!word.empty()) {
       break;
     }
@@ -54,9 +55,8 @@ bool has_numeric_spelling(const Value& value) {
 constexpr size_t kUncachedStatements = 1000;
 
 bool mentions_setting(std::string_view sql, std::string_view name) {
-  return std::search(sql.begin(), sql.end(), name.begin(), name.end(), [](char a, char b) {
-           return std::tolower(static_cast<unsigned char>(a)) == b;
-         }) != sql.end();
+  return std::search(sql.begin(), sql.end(), name.begin(), name.end(),
+                     [](char a, char b) { return small_letter(a) == b; }) != sql.end();
 }
 
 struct Freer {

@@ -4,6 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "sql/sqlite/sqlite_core.hpp"
 
 namespace drom::sql {
@@ -15,9 +16,8 @@ bool may_be_query(std::string_view sql) {
     sql.remove_prefix(1);
   const auto starts = [&](std::string_view word) {
     return sql.size() > word.size() &&
-           std::equal(word.begin(), word.end(), sql.begin(), [](char a, char b) {
-             return a == std::tolower(static_cast<unsigned char>(b));
-           });
+           std::equal(word.begin(), word.end(), sql.begin(),
+                      [](char a, char b) { return a == small_letter(b); });
   };
   return starts("select") || starts("with") || starts("values") || starts("explain");
 }

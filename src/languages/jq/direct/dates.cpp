@@ -4,6 +4,7 @@
 #include <cmath>
 #include <ctime>
 
+#include "base/c_locale.hpp"
 #include "base/to_number.hpp"
 #include "languages/jq/direct/evaluation.hpp"
 #include "languages/jq/direct/functions.hpp"
@@ -105,6 +106,7 @@ Value date_text(Evaluation& run, const Value& input, const Value& format) {
   if (!run.running()) return {};
   constexpr size_t kRoom = 100;  // as in libjq
   std::string out(pattern.size() + kRoom, '\0');
+  const CLocale locale;
   out.resize(std::strftime(out.data(), out.size(), pattern.c_str(), &date));
   return out.empty() ? run.give_up() : Value(std::move(out));
 }
@@ -117,6 +119,7 @@ Value parsed_date(Evaluation& run, const Value& input, const Value& format) {
   const std::string pattern = date_format(run, format);
   if (!run.running()) return {};
   std::tm date{};
+  const CLocale locale;
   const char* const end = strptime(text.c_str(), pattern.c_str(), &date);
   if (!end || *end > ' ') return run.fail();
   if (*end != '\0') return run.give_up();

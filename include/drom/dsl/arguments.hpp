@@ -1,0 +1,80 @@
+// What the methods of the fluent DSL take: options by name, expressions and switches. Load time.
+#pragma once
+
+#include <initializer_list>
+
+#include "drom/config/config.hpp"
+
+namespace drom {
+
+// Options and endpoint parameters by name.
+using Named = std::initializer_list<std::pair<std::string, std::string>>;
+
+// An expression of a step: made by the functions below or from a C++ callable
+// over `const Exchange&`, as make_expression() takes it.
+class Expr {
+ public:
+  // Any registered language: `Expr("jsonpath", "$.a", {{"suppressExceptions", "true"}})`.
+  Expr(std::string language, std::string text, Named options = {}) {
+    spec_.language = std::move(language);
+    spec_.text = std::move(text);
+    spec_.options = options;
+  }
+  template <class F>
+    requires(!cpp_detail::OtherPointer<cpp_detail::Evaluated<const F>>)
+  Expr(F function)  // NOLINT: implicit, so that a lambda reads like an expression
+      : Expr("native", "") {
+    spec_.native = drom::make_expression(std::move(function));
+  }
+  template <class F>
+    requires cpp_detail::OtherPointer<cpp_detail::Evaluated<const F>>
+  [[deprecated("this pointer becomes true or false: return *pointer, or pointer != nullptr")]]
+  Expr(F function)  // NOLINT: implicit
+      : Expr("native", "") {
+    spec_.native = cpp_detail::expression_of(cpp_detail::by_use(std::move(function)));
+  }
+  const ExpressionSpec& spec() const { return spec_; }
+
+ private:
+  ExpressionSpec spec_;
+};
+
+Expr simple(std::string text);
+Expr constant(std::string text);
+Expr constant(int64_t number);
+// Fractions and Booleans keep their type.
+template <class N>
+  requires(std::floating_point<N> || std::unsigned_integral<N>) && (!std::same_as<N, char>)
+Expr constant(N number) {
+  using Kept = std::conditional_t<std::floating_point<N>, double, N>;
+  return [value = Value(static_cast<Kept>(number))](const Exchange&) { return value; };
+}
+template <std::same_as<char> C>
+[[deprecated("a char becomes its number: write a string, or an int")]] Expr constant(C letter) {
+  return constant(int64_t{letter});
+}
+Expr jsonpath(std::string path);
+Expr header(std::string name);
+Expr exchange_property(std::string name);
+Expr variable(std::string name);
+Expr body();
+
+namespace cpp_detail {
+
+// A Boolean option. A text is read as in a route file: "false", "{{streaming}}".
+// NOLINTBEGIN(google-explicit-constructor)
+struct Switch {
+  template <std::convertible_to<bool> T>
+  Switch(const T& on) : text(static_cast<bool>(on) ? "true" : "false") {}
+  Switch(const char* written) : text(written ? written : "false") {}
+  template <std::convertible_to<bool> T>
+    requires std::invocable<const T&, const Exchange&>
+  [[deprecated("this option takes no predicate, so the function means true")]] Switch(const T&)
+      : text("true") {}
+
+  std::string text;
+};
+// NOLINTEND(google-explicit-constructor)
+
+}  // namespace cpp_detail
+}  // namespace drom

@@ -1,0 +1,36 @@
+// Adds an event to an outbox in a transaction that the program has opened on its own connection, so that both
+// commit or neither does. It needs no engine. It blocks, and any thread can call it.
+//
+//   drom::sql::publish(connection, "outbox_orders", OrderPlaced{42}).value();
+#pragma once
+
+#include "drom/spi/event_mapping.hpp"
+
+struct pg_conn;  // PGconn
+struct sqlite3;
+
+namespace drom::sql {
+
+struct OwnEvent {
+  std::string type;
+  Value key, payload;
+  Headers headers = {};
+};
+
+// `table` can have a schema. Without an open transaction, the error has the kind bug. Roll back after any error.
+Result<void> publish(pg_conn* connection, std::string_view table, const OwnEvent& event);
+Result<void> publish(sqlite3* connection, std::string_view table, const OwnEvent& event);
+
+template <class Connection, class Event>
+Result<void> publish(Connection* connection, std::string_view table, const Event& event,
+                     Headers headers = {}) {
+  try {
+    const OwnEvent own{cpp_detail::event_type<Event>(), cpp_detail::event_key(event),
+                       cpp_detail::payload_of(event), std::move(headers)};
+    return sql::publish(connection, table, own);
+  } catch (const Error::Exception& raised) {
+    return raised.error;
+  }
+}
+
+}  // namespace drom::sql

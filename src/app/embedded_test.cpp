@@ -1,0 +1,206 @@
+// An engine beside the threads, signals and event loops of a program.
+#include "drom/embedded.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/use_future.hpp>
+#include <csignal>
+#include <latch>
+#include <thread>
+
+#include "app/program_fixture.hpp"
+
+namespace drom::testing {
+namespace {
+
+class Embedding : public ::testing::Test {
+ protected:
+  Routes& make(EmbeddedOptions options = {}) {
+    options.log = [this](LogLevel, std::string_view, std::string_view message) {
+      const std::lock_guard lock(mutex_);
+      log_.append(message) += '\n';
+      logged_.notify_all();
+    };
+    engine = std::make_unique<Embedded>(options);
+    return engine->app().routes();
+  }
+  void TearDown() override { engine.reset(); }
+  bool logs(const std::string& text) {
+    std::unique_lock lock(mutex_);
+    return logged_.wait_for(lock, 60s, [&] { return log_.find(text) != std::string::npos; });
+  }
+  std::string ask(const std::string& uri, Embedded::Input input = 0) {
+    return outcome_of(engine->send(uri, std::move(input)).get());
+  }
+  static Exchange keyed(int key, int number) {
+    Exchange out(Message{number, {}});
+    out.key = std::to_string(key);
+    return out;
+  }
+
+  std::unique_ptr<Embedded> engine;
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable logged_;
+  std::string log_;
+};
+
+TEST_F(Embedding, AnswersByFutureCallbackAndAwaitable) {
+  make().from("direct:pay").process([](const Placed& order) { return Paid{order.id + 1}; });
+  EXPECT_EQ(ask("direct:pay"), "not_connected: the engine has not started");
+  engine->start().value();
+  EXPECT_EQ(engine->send("direct:pay", Placed{1}).get().reply<Paid>().id, 2);
+  EXPECT_THROW(engine->send("direct:pay", "text").get().reply<std::string>(), Error::Exception);
+  engine->send("direct:pay", Placed{2},
+               [](const Exchange& ended) { return Error(ErrorKind::data, outcome_of(ended)); });
+  EXPECT_TRUE(logs(R"(the callback has failed: {"id":3})"));
+  boost::asio::io_context own;
+  auto awaited = boost::asio::co_spawn(own, engine->async_send("direct:pay", Placed{3}),
+                                       boost::asio::use_future);
+  own.run();
+  EXPECT_EQ(awaited.get().reply<Paid>().id, 4);
+  EXPECT_THROW(engine->app().engine().send_now("direct:pay", {}), Error::Exception);
+}
+
+TEST_F(Embedding, AStopAmidSendersFinishesWhatItAcceptedInTheOrderOfEachKey) {
+  std::array<std::vector<int>, 4> handled;
+  make({.threads = 2, .sends_max = SIZE_MAX})
+      .from("direct:in")
+      .process(blocking(
+          [&](int number, Exchange& e) { handled.at(std::stoul(e.key)).push_back(number); }));
+  engine->start().value();
+  std::array<std::vector<std::future<Exchange>>, 4> answers;
+  std::latch busy(4);
+  std::vector<std::jthread> senders(4);
+  for (size_t key = 0; key < 4; ++key)
+    senders[key] = std::jthread([&, key] {
+      for (int i = 0; i < 300; ++i) {
+        answers.at(key).push_back(engine->send("direct:in", keyed(static_cast<int>(key), i)));
+        if (i == 100) busy.arrive_and_wait();
+      }
+    });
+  busy.wait();
+  EXPECT_TRUE(engine->stop().ok());
+  senders.clear();
+  for (size_t key = 0; key < 4; ++key) {
+    std::vector<int> accepted;
+    for (std::future<Exchange>& answer : answers.at(key))
+      if (const Exchange ended = answer.get(); !outcome_of(ended).starts_with("cancelled"))
+        accepted.push_back(ended.reply<int>());
+    EXPECT_GT(accepted.size(), 100U);
+    EXPECT_EQ(handled.at(key), accepted);
+  }
+  EXPECT_FALSE(engine->running());
+  EXPECT_FALSE(engine->start().ok());
+}
+
+TEST_F(Embedding, DuringAStopOnlyRunningHandlersCanSend) {
+  std::latch go(1);
+  Routes& routes = make({.sends_max = 1});
+  routes.from("direct:inner").set_body(constant(7));
+  routes.from("direct:outer").process(blocking([&](int) {
+    go.wait();
+    return ask("direct:inner");
+  }));
+  engine->start().value();
+  std::future<Exchange> outer = engine->send("direct:outer", 0);
+  EXPECT_TRUE(ask("direct:inner").starts_with("transient"));
+  const std::jthread stopper([&] { EXPECT_TRUE(engine->stop().ok()); });
+  EXPECT_TRUE(logs("stopping"));
+  EXPECT_TRUE(ask("direct:inner").starts_with("cancelled"));
+  go.count_down();
+  EXPECT_EQ(outer.get().reply<int>(), 7);
+}
+
+TEST_F(Embedding, TheShutdownTimeoutTellsACutMessageFromOneThatNeverBegan) {
+  make({.shutdown_timeout = 50ms}).from("direct:slow").delay(1h);
+  engine->start().value();
+  std::future<Exchange> cut = engine->send("direct:slow", keyed(1, 1)),
+                        behind = engine->send("direct:slow", keyed(1, 2));
+  EXPECT_EQ(engine->stop().error().kind, ErrorKind::timeout);
+  EXPECT_EQ(cut.get().error->kind, ErrorKind::timeout);
+  EXPECT_EQ(behind.get().error->kind, ErrorKind::cancelled);
+}
+
+TEST_F(Embedding, BlockingHandlersRunBesideEachOtherAndTheLoop) {
+  std::latch all(33);
+  std::atomic<int> entered = 0;
+  make().from("direct:wait").process(blocking([&](Exchange&) {
+    if (++entered <= 32) all.arrive_and_wait();
+  }));
+  engine->start().value();
+  std::vector<std::future<Exchange>> answers(40);
+  for (auto& answer : answers) answer = engine->send("direct:wait", 1);
+  EXPECT_EQ(ask("log:free"), "0");
+  EXPECT_LE(entered, 32);
+  all.count_down();
+  for (auto& answer : answers) EXPECT_EQ(outcome_of(answer.get()), "1");
+}
+
+async<bool> block_after_waiting(std::function<bool()> block) {
+  co_await off_loop([] {});
+  co_return block();
+}
+
+TEST_F(Embedding, AHandlerThatBlocksTheLoopIsNamedWhileItDoes) {
+  Routes& routes = make({.blocking_limit = 20ms});
+  routes.from("direct:a").id("a").process([&](int) {
+    return logs("by the C++ function at a/process1");
+  });
+  routes.from("direct:b").id("b").set_body([&](const Exchange&) {
+    return logs("by the C++ function at b/setBody1");
+  });
+  routes.from("direct:c").id("c").process([&](int) {
+    return block_after_waiting([&] { return logs("coroutine at c/process1"); });
+  });
+  routes.from("direct:d").process([&](int) {
+    return ask("direct:a").starts_with("bug: a future would block");
+  });
+  engine->start().value();
+  for (const char* const uri : {"direct:a", "direct:b", "direct:c", "direct:d"})
+    EXPECT_EQ(ask(uri), "true") << uri;
+}
+
+TEST_F(Embedding, AFailedStartSaysWhy) {
+  make().from("direct:in").to("nowhere:x");
+  EXPECT_NE(engine->start().error().what.find("embedded_test.cpp:"), std::string::npos);
+  EXPECT_TRUE(ask("direct:in").starts_with("cancelled"));
+}
+
+TEST_F(Embedding, SignalsStayWithTheProgram) {
+  make().from("direct:blocked").process([](int number) {
+    sigset_t mask;
+    pthread_sigmask(SIG_BLOCK, nullptr, &mask);
+    return sigismember(&mask, number);
+  });
+  const auto before = std::signal(SIGTERM, SIG_IGN);
+  engine->start().value();
+  EXPECT_EQ(ask("direct:blocked", SIGTERM) + ask("direct:blocked", SIGPIPE) +
+                ask("direct:blocked", SIGSEGV),
+            "110");
+  App other;
+  other.engine().request_stop();
+  EXPECT_EQ(other.run(), 0);
+  EXPECT_EQ(std::signal(SIGTERM, before), SIG_IGN);
+}
+
+using OwnLoop = ProgramFixture;
+
+TEST_F(OwnLoop, AStopWaitsForASendAndRefusesTheNext) {
+  add_database();
+  from("in").delay(2s).to("sql:SELECT 5?outputType=SelectOne");
+  EXPECT_EQ(send("in"), "5");
+  Engine& engine = app.engine();
+  EXPECT_FALSE(engine.io().stopped());
+  auto flight =
+      boost::asio::co_spawn(engine.io(), engine.send("direct:in", {}), boost::asio::use_future);
+  auto stopped = boost::asio::co_spawn(engine.io(), engine.stop(), boost::asio::use_future);
+  EXPECT_TRUE(send("in").starts_with("cancelled"));
+  let_time_pass();
+  EXPECT_EQ(outcome_of(flight.get()), "5");
+  stopped.get();
+}
+
+}  // namespace
+}  // namespace drom::testing

@@ -1,0 +1,103 @@
+// Structs as events, and as the messages of a saga.
+#include <sqlite3.h>
+
+#include "app/program_fixture.hpp"
+#include "drom/dsl/saga.hpp"
+#include "drom/sql/own_connection.hpp"
+#include "testing/test_file.hpp"
+
+namespace drom::testing {
+namespace {
+
+class TypedEvents : public ProgramFixture {
+ protected:
+  TypedEvents() {
+    app.routes()
+        .bean("db", "drom.sqlite", {{"file", file}, {"init", "CREATE TABLE t (id)"}})
+        .bean("inbox", "drom.sqlIdempotentRepository");
+  }
+  ~TypedEvents() override { app.engine().stop_now(); }
+  void add_handlers(Steps& route) {
+    route.handle("inbox", [this](const Placed& event) { seen.push_back(event.id); })
+        .handle("inbox", [this](Paid event, Exchange&) { seen.push_back(-event.id); });
+  }
+
+  TestFolder folder;
+  std::string file = folder.path() + "/db";
+  std::vector<int> seen;
+};
+
+async<Result<std::optional<Paid>>> pay_if_odd(int id) {
+  if (id < 0) co_return declined();
+  co_return id % 2 == 1 ? std::optional(Paid{id}) : std::nullopt;
+}
+
+TEST_F(TypedEvents, CommitTogetherAndReachTheHandlerOfTheirType) {
+  from("order").transacted([](Steps& s) {
+    s.publish("outbox:e", [](int id) { return Placed{id}; }).publish("outbox:e", pay_if_odd);
+  });
+  add_handlers(app.routes().from("outbox:e"));
+  EXPECT_EQ(send("order", 1, {{"Content-Type", "text/csv"}}), "1");
+  let_time_pass();
+  EXPECT_EQ(send("order", -3), "rejected: declined");
+  EXPECT_EQ(send("order", 2), "2");
+  let_time_pass();
+  EXPECT_EQ(seen, (std::vector{1, -1, 2}));
+  EXPECT_EQ(send("sql:SELECT key, type, payload, headers FROM outbox_e WHERE id = 2"),
+            R"([{"key":"1","type":"paid","payload":"{\"id\":1}","headers":null}])");
+}
+
+TEST_F(TypedEvents, AHandlerSkipsRepeatsAndRefusesWhatItCannotRead) {
+  add_handlers(from("in"));
+  const Named headers = {{"eventType", "paid"}, {"eventId", "a"}};
+  EXPECT_TRUE(send("in", "{}", headers)
+                  .starts_with("data: cannot read the body: cannot read the field 'id'"));
+  for (int i = 0; i < 2; ++i) send("in", Value::of(Paid{5}), headers);
+  EXPECT_EQ(send("in", 1, {{"eventType", "other"}}), "1");
+  EXPECT_TRUE(send("in", 1).starts_with("data: cannot read the header 'eventType'"));
+  EXPECT_TRUE(
+      send("in", 1, {{"eventType", "paid"}}).starts_with("data: cannot read the header 'eventId'"));
+  EXPECT_EQ(seen, std::vector{-5});
+}
+
+TEST_F(TypedEvents, JoinTheTransactionOfTheProgramsOwnConnection) {
+  add_handlers(app.routes().from("outbox:e"));
+  send("sql:SELECT 1");
+  let_time_pass();
+  sqlite3* own = nullptr;
+  sqlite3_open(file.c_str(), &own);
+  sqlite3_busy_timeout(own, 60'000);
+  EXPECT_EQ(sql::publish(own, "outbox_e", Placed{1}).error().kind, ErrorKind::bug);
+  int id = 1;
+  for (const char* const end : {"ROLLBACK", "COMMIT"}) {
+    sqlite3_exec(own, "BEGIN", nullptr, nullptr, nullptr);
+    EXPECT_EQ(sql::publish(own, "outbox:e", Placed{1}).error().kind, ErrorKind::config);
+    EXPECT_FALSE(sql::publish(own, "missing", Placed{1}).ok());
+    EXPECT_TRUE(sql::publish(own, "outbox_e", Placed{++id}).ok());
+    sqlite3_exec(own, end, nullptr, nullptr, nullptr);
+  }
+  sqlite3_close(own);
+  app.registry().get<sql::Database>("db").cancel_waits();
+  let_time_pass();
+  EXPECT_EQ(seen, std::vector{3});
+}
+
+TEST_F(TypedEvents, PassThroughTheStepsOfASaga) {
+  app.routes().bean("sagas", "drom.sqlSagaService");
+  from("refund").process([this](const Placed& order) { seen.push_back(-order.id); });
+  named_saga(from("order"), "order", simple("${body[id]}"), [this](SagaSteps& saga) {
+    saga.step("pay", [](const Placed& order) { return Paid{order.id * 10}; })
+        .compensation("direct:refund");
+    saga.sleep("rest", 1s);
+    saga.step("ship", [this](const Paid& paid) {
+      seen.push_back(paid.id);
+      return declined();
+    });
+  });
+  send("order", Value::of(Placed{4}));
+  let_time_pass();
+  EXPECT_EQ(seen, (std::vector{40, -4}));
+}
+
+}  // namespace
+}  // namespace drom::testing

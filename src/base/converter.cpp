@@ -1,0 +1,114 @@
+#include "drom/base/converter.hpp"
+
+#include <charconv>
+
+#include "base/thrown.hpp"
+#include "drom/base/json.hpp"
+
+namespace drom::cpp_detail {
+namespace {
+
+template <class T>
+T converted_or_raise(const std::optional<T>& converted, const Value& value,
+                     std::string_view wanted) {
+  if (!converted) raise_mismatch(value, wanted);
+  return *converted;
+}
+
+bool holds_letters(const Value& value) { return value.is_text() || value.is_bytes(); }
+
+}  // namespace
+
+// The content can be a secret, so only the kind is named.
+void raise_mismatch(const Value& found, std::string_view wanted) {
+  const Value::Kind kind = found.is_readable() ? Value::Kind::text : found.kind();
+  Error(ErrorKind::data,
+        "expected " + std::string(wanted) + ", found " +
+            (found.is_null() ? "nothing" : "a value of the kind " + std::string(to_string(kind))))
+      .raise();
+}
+
+void raise_unreadable(std::string_view what, std::string_view name) {
+  Error error = caught_error("its conversion threw");
+  if (error.kind == ErrorKind::bug) error.kind = ErrorKind::data;
+  error.what.insert(0, "cannot read " + std::string(what) +
+                           (name.empty() ? "" : " '" + std::string(name) + "'") + ": ");
+  error.raise();
+}
+
+Value document_of(const Value& value) {
+  return holds_letters(value) ? read_json(value.letters()).value() : value;
+}
+
+Value member_of(const Value& object, std::string_view name) {
+  try {
+    const Value document = document_of(object);
+    if (!document.is_object()) raise_mismatch(document, "an object with it");
+    return document.as_object()->find(name);
+  } catch (const Error::Exception&) {
+    raise_unreadable("the field", name);
+  }
+}
+
+std::string_view json_of(const Value& value, std::string& storage) {
+  if (value.is_null()) raise_mismatch(value, "JSON");
+  if (holds_letters(value)) return value.letters();
+  return storage = to_json(value);
+}
+
+std::string_view bytes_of(const Value& value) {
+  if (!holds_letters(value)) raise_mismatch(value, "bytes");
+  return value.raw();
+}
+
+int64_t signed_of(const Value& value, int64_t least, int64_t most) {
+  const int64_t out = converted_or_raise(value.to_int(), value, "a whole number");
+  if (out < least || out > most)
+    Error(ErrorKind::data,
+          "the number is not between " + std::to_string(least) + " and " + std::to_string(most))
+        .raise();
+  return out;
+}
+
+uint64_t unsigned_of(const Value& value, uint64_t most) {
+  if (most == UINT64_MAX && !value.is_int()) {
+    const std::string digits = value.to_text();
+    uint64_t out = 0;
+    const auto [end, problem] = std::from_chars(digits.data(), digits.data() + digits.size(), out);
+    if (problem == std::errc() && end == digits.data() + digits.size()) return out;
+  }
+  return static_cast<uint64_t>(
+      signed_of(value, 0, static_cast<int64_t>(std::min<uint64_t>(most, INT64_MAX))));
+}
+
+void read_into(const Value& value, bool& out) {
+  out = converted_or_raise(value.to_bool(), value, "true or false");
+}
+void read_into(const Value& value, double& out) {
+  out = converted_or_raise(value.to_double(), value, "a number");
+}
+
+void read_into(const Value& value, std::string& out) {
+  if (value.is_null() || value.is_list() || value.is_object()) raise_mismatch(value, "a text");
+  out = value.to_text();
+}
+
+void read_into(const Value& value, Decimal& out) {
+  const Value number = value.to_double() ? document_of(value) : value;
+  if (!number.is_number()) raise_mismatch(value, "a number");
+  out.digits = number.to_text();
+}
+
+void read_into(const Value& value, Bytes& out) {
+  out = value.is_bytes() ? *value.as_bytes() : Bytes(std::string(bytes_of(value)));
+}
+
+void read_into(const Value& value, WallTime& out) {
+  if (!value.as_time() && !holds_letters(value)) raise_mismatch(value, "a time");
+  out = value.as_time() ? *value.as_time() : parse_iso8601(value.letters()).value();
+}
+
+void read_into(const Value& value, List& out) { out = std::move(document_of(value).list()); }
+void read_into(const Value& value, Object& out) { out = std::move(document_of(value).object()); }
+
+}  // namespace drom::cpp_detail

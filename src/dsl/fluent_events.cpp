@@ -1,0 +1,52 @@
+// Typed events in the fluent DSL, written as the steps that a route file would have.
+#include "drom/dsl/steps.hpp"
+
+#include "spi/call_id.hpp"
+
+namespace drom {
+
+Steps& Steps::send_event(std::string outbox, const std::string& type, bool has_key,
+                         bool is_optional, Here here) {
+  using Kept = cpp_detail::IntoEvent;
+  const auto send = [&](Steps& steps) {
+    steps.to(std::move(outbox), {{"type", type}}, here);
+    StepSpec& step = steps.steps_->back();
+    step.parameters.back().data = true;
+    const auto add_parameter = [&](const char* name, const char* property) {
+      OptionText& parameter = step.parameters.emplace_back();
+      parameter.name = name;
+      parameter.expression = exchange_property(property).spec();
+      parameter.is_expression = true;
+      parameter.where = parameter.expression.where = step.where;
+    };
+    add_parameter("payload", Kept::kPayload);
+    if (has_key) add_parameter("key", Kept::kKey);
+  };
+  if (is_optional)
+    return filter([](const Exchange& made) { return made.properties.find(Kept::kPayload); }, send,
+                  here);
+  send(*this);
+  return *this;
+}
+
+Steps& Steps::handle_event(std::string inbox, const std::string& type, ProcessFunction handler,
+                           const Block& body, Here here) {
+  // The id names the consumer in the inbox, so handlers can be added and moved.
+  const std::string name = "handle-" + type;
+  const auto once = [&](Steps& steps) {
+    steps.process(std::move(handler), here);
+    if (body) body(steps);
+  };
+  const auto guarded = [&](Steps& steps) {
+    steps
+        .idempotent_consumer(
+            [](const Exchange& event) { return event.header<std::string>(kEventId); },
+            std::move(inbox), once, here)
+        .id(name);
+  };
+  return filter(
+      [type](const Exchange& event) { return event.header<std::string>("eventType") == type; },
+      [&](Steps& steps) { steps.transacted(guarded, here); }, here);
+}
+
+}  // namespace drom
