@@ -48,7 +48,7 @@ class Programs(unittest.TestCase):
         with Process(command, self.folder / f"{port}.log") as service:
             for line in "tea comes by post", "piano comes by freight", "no carrier takes animals", r"\[announce\] shipped .*freight":
                 service.until_match(line)
-            for path, text in ("health/live", b"UP"), ("metrics", b'"shipping"'), ("console/", b"<script"):
+            for path, text in ("health/live", b"UP"), ("metrics", b'"shipping"'), ("", b"<script"):
                 with urllib.request.urlopen(f"http://127.0.0.1:{port}/{path}", timeout=60) as answer:
                     self.assertIn(text, answer.read())
             self.assertEqual(service.stop(), 0)

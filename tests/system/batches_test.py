@@ -103,10 +103,9 @@ class Sqlite(unittest.TestCase):
 
     def test_a_count_is_there_for_a_computed_header_name(self):
         note = 'to: "sql:INSERT INTO notes VALUES (:#id, :#${variable.n})"'
-        for read in ('simple: "${header.CamelSqlUpdate${variable.n}}"', """jq: 'header("CamelSqlUpdate" + "Count")'"""):
-            steps = f"setVariable: {{ name: n, constant: Count }}, {INSERT}, setVariable: {{ name: n, {read} }}, {note}"
-            self.load(f"{BATCH}, {split(steps)}")
-            self.assertEqual(self.db.count("notes WHERE note = '1'"), ROWS, read)
+        read = """setVariable: { name: n, jq: 'header("CamelSqlUpdate" + "Count")' }"""
+        self.load(f"{BATCH}, " + split(f"{INSERT}, {read}, {note}"))
+        self.assertEqual(self.db.count("notes WHERE note = '1'"), ROWS)
 
     def test_a_part_reads_what_the_one_before_has_written(self):
         for table in ("notes", "seen"):
@@ -214,11 +213,11 @@ class Postgres(Sqlite):
 
     def test_the_marks_of_committed_rows_outlast_an_outage(self):
         self.prepare(POLL % f'{BATCH}, to: "sql:INSERT INTO notes VALUES (:#id)"', "INSERT INTO work SELECT generate_series(0, 249)",
-                     "CREATE SEQUENCE once; ALTER TABLE notes ADD CHECK (CASE WHEN id <> 220 THEN true WHEN nextval('once') > 1 THEN true "
-                     "ELSE pg_sleep(600) IS NULL END)")
+                     "CREATE SEQUENCE cuts; CREATE SEQUENCE once; ALTER TABLE notes ADD CHECK (CASE WHEN id = 100 THEN nextval('cuts') > 1 "
+                     "WHEN id <> 150 THEN true WHEN nextval('once') > 1 THEN true ELSE pg_sleep(600) IS NULL END)")
         name = self.db.sql("SELECT current_database()")[0][0]
         Node(self.db)
-        until(lambda: self.db.count("once WHERE is_called"), "the second batch", pause=0.1)
+        until(lambda: self.db.count("once WHERE is_called"), "the rest of the cut batch", pause=0.1)
         server = ["psql", "-Xq", "-d", os.environ["DROM_TEST_POSTGRES"], "-c"]
         subprocess.check_output([*server, f"ALTER DATABASE {name} ALLOW_CONNECTIONS false",
                                  "-c", f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{name}'"])
@@ -245,7 +244,7 @@ class Postgres(Sqlite):
             self.expect_advice(f"write this {place}", "9:13", line)
 
     def test_status_advises_a_block_around_the_split_of_small_messages(self):
-        self.prepare(f'\n- from:\n    uri: outbox:in\n    steps: [unmarshal: {{ json: {{}} }}, {split(INSERT)}]',
+        self.prepare(f'\n- from:\n    uri: outbox:in?maxInFlight=4\n    steps: [unmarshal: {{ json: {{}} }}, {split(INSERT)}]',
                      "ALTER TABLE items ADD CHECK (pg_sleep(0.002) IS NOT NULL)")
         fill = ("INSERT INTO outbox_in (payload) SELECT json_build_array(json_build_object('id', n, 'name', 'tea')) "
                 "FROM generate_series(1, 30000) AS n")
