@@ -1,7 +1,5 @@
 #include "drom/embedded.hpp"
 
-#include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <csignal>
 #include <thread>
 
@@ -20,7 +18,11 @@ class ProgramLog final : public Log {
       : level_(options.log_level), write_(options.log) {}
   bool enabled(LogLevel level) const override { return level >= level_ && level != LogLevel::off; }
   void write(LogLevel level, std::string_view category, std::string_view message) override {
-    if (enabled(level)) write_(level, escape_controls(category), escape_controls(message));
+    try {
+      if (enabled(level)) write_(level, escape_controls(category), escape_controls(message));
+    } catch (...) {
+      make_log(level_, LogFormat::text)->write(level, category, message);
+    }
   }
 
  private:
@@ -168,23 +170,6 @@ std::future<Exchange> Embedded::send(std::string uri, Input input) {
          [promise](Exchange ended) { promise->set_value(std::move(ended)); });
   }
   return out;
-}
-
-async<Exchange> Embedded::async_send(std::string uri, Input input) {
-  namespace asio = boost::asio;
-  auto begin = [&](auto handler) {
-    auto executor = asio::prefer(handler.get_executor(), asio::execution::outstanding_work.tracked);
-    auto waiter = std::make_shared<std::pair<decltype(handler), decltype(executor)>>(
-        std::move(handler), executor);
-    send(std::move(uri), std::move(input), [waiter](Exchange ended) {
-      const auto work = std::move(waiter->second);
-      asio::post(work, [resume = std::move(waiter->first), own = std::move(ended)]() mutable {
-        resume(std::move(own));
-      });
-    });
-  };
-  co_return co_await asio::async_initiate<const asio::use_awaitable_t<>, void(Exchange)>(
-      begin, asio::use_awaitable);
 }
 
 }  // namespace drom

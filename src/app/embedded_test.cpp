@@ -162,6 +162,20 @@ TEST_F(Embedding, AHandlerThatBlocksTheLoopIsNamedWhileItDoes) {
     EXPECT_EQ(ask(uri), "true") << uri;
 }
 
+TEST_F(Embedding, OutlivesTheContextOfACallerAndALoggerThatThrows) {
+  std::latch go(1);
+  Embedded other({.log = [](auto...) { throw std::runtime_error("full"); }});
+  other.app().routes().from("direct:in").process(blocking([&](int) { go.wait(); }));
+  other.start().value();
+  {
+    boost::asio::io_context own;
+    boost::asio::co_spawn(own, other.async_send("direct:in", 1), [](auto&&...) { ADD_FAILURE(); });
+    own.poll();
+  }
+  go.count_down();
+  EXPECT_TRUE(other.stop().ok());
+}
+
 TEST_F(Embedding, AFailedStartSaysWhy) {
   make().from("direct:in").to("nowhere:x");
   EXPECT_NE(engine->start().error().what.find("embedded_test.cpp:"), std::string::npos);

@@ -86,7 +86,10 @@ TEST_F(OwnFunctions, APointerIsItsValueAndInAPredicateItsPresence) {
   from("value").set_body(found);
   from("assigned").process([&](Exchange& e) { e.message.body = found(e); });
   from("present").filter(found, yes);
+  enum Stock : uint8_t { none };
+  from("enum").filter([](const Exchange&) { return none; }, yes);
   from("counted").filter([](const Exchange& e) { return e.message.headers.size(); }, yes);
+  EXPECT_EQ(send("enum", 1), "1");
   for (const char* const uri : {"value", "assigned"})
     EXPECT_EQ(send(uri, 1, {{"a", "ada"}}) + send(uri, 1), R"("ada"null)");
   for (const char* const uri : {"present", "counted"})
@@ -99,6 +102,7 @@ TEST_F(OwnFunctions, NumbersAndBooleansKeepTheirType) {
   from("large").set_body(constant(UINT64_MAX));
   EXPECT_EQ(send("real") + " " + send("flag") + " " + send("large"),
             "19.99 true 18446744073709551615");
+  EXPECT_THROW(Value(1e300).get<float>(), Error::Exception);
   EXPECT_TRUE(Value(size_t{3}).is_int());
   EXPECT_EQ(Value(UINT64_MAX).get<uint64_t>(), UINT64_MAX);
   EXPECT_TRUE(Value(static_cast<const char*>(nullptr)).is_null());
@@ -130,6 +134,16 @@ TEST_F(OwnFunctions, WrongDataFailsOnlyItsMessage) {
   EXPECT_EQ(send("object", "tea"), "data: expected an object, found a value of the kind text");
   EXPECT_TRUE(send("json", "{").starts_with("data: "));
   EXPECT_EQ(send("bean"), "config: no bean of this type has the name 'db'");
+}
+
+TEST_F(OwnFunctions, EachStepOfAChainHasItsOwnLine) {
+  const uint32_t line = Here::current().line();
+  from("in")                   //
+      .to("log:a")             //
+      .process(decline_later)  //
+      .process(blocking(decline));
+  const ContextSpec spec = app.routes().take();
+  for (uint32_t i = 0; i < 3; ++i) EXPECT_EQ(spec.routes[0].steps[i].where.line, line + 2 + i);
 }
 
 struct OutOfTea : std::invalid_argument, Placed {

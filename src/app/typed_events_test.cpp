@@ -6,6 +6,18 @@
 #include "drom/sql/own_connection.hpp"
 #include "testing/test_file.hpp"
 
+struct WrittenJson {
+  static constexpr auto kEventType = "written";
+  std::string text;
+};
+template <>
+struct drom::ValueConverter<WrittenJson> {
+  static std::string to_json(const WrittenJson& json) {
+    return json.text.empty() ? throw std::length_error("empty") : json.text;
+  }
+  static WrittenJson from_json(std::string_view text) { return {drom::to_json(*parse_json(text))}; }
+};
+
 namespace drom::testing {
 namespace {
 
@@ -58,6 +70,19 @@ TEST_F(TypedEvents, AHandlerSkipsRepeatsAndRefusesWhatItCannotRead) {
   EXPECT_TRUE(
       send("in", 1, {{"eventType", "paid"}}).starts_with("data: cannot read the header 'eventId'"));
   EXPECT_EQ(seen, std::vector{-5});
+}
+
+TEST_F(TypedEvents, TheStepsBehindAHandlerGetTheEvent) {
+  from("in").handle("inbox", [](const Placed&) { return Paid{900}; });
+  EXPECT_EQ(send("in", Value::of(Placed{7}), {{"eventType", "placed"}, {"eventId", "a"}}),
+            R"({"id":7})");
+}
+
+TEST(Converter, CanWriteStringsAndExponentsAndThrow) {
+  EXPECT_EQ(Value::of(WrittenJson{R"({"a":[1.999E1,1.10]})"}).to_text(), R"({"a":[19.99,1.10]})");
+  EXPECT_EQ(Value::of(WrittenJson{R"("paid")"}).get<WrittenJson>().text, R"("paid")");
+  EXPECT_EQ(sql::publish(static_cast<sqlite3*>(nullptr), "t", WrittenJson()).error().kind,
+            ErrorKind::data);
 }
 
 TEST_F(TypedEvents, JoinTheTransactionOfTheProgramsOwnConnection) {

@@ -1,6 +1,7 @@
 #include "drom/base/converter.hpp"
 
 #include <charconv>
+#include <cmath>
 
 #include "base/thrown.hpp"
 #include "drom/base/json.hpp"
@@ -11,11 +12,28 @@ namespace {
 template <class T>
 T converted_or_raise(const std::optional<T>& converted, const Value& value,
                      std::string_view wanted) {
+  if (!converted && value.is_readable())
+    Error(ErrorKind::data, "its text is not " + std::string(wanted)).raise();
   if (!converted) raise_mismatch(value, wanted);
   return *converted;
 }
 
 bool holds_letters(const Value& value) { return value.is_text() || value.is_bytes(); }
+
+Value document_of(const Value& value) {
+  return holds_letters(value) ? read_json(value.letters()).value() : value;
+}
+
+// Boost.JSON writes the double 19.99 as 1.999E1, and a Decimal would keep these digits.
+// NOLINTNEXTLINE(misc-no-recursion): the reader limits the depth
+void drop_exponents(Value& value) {
+  if (value.is_list())
+    for (Value& item : value.list()) drop_exponents(item);
+  if (value.is_object())
+    for (auto& [name, member] : value.object()) drop_exponents(member);
+  if (value.as_decimal() && value.as_decimal()->digits.find('E') != std::string::npos)
+    if (const std::optional<double> real = value.to_double()) value = *real;
+}
 
 }  // namespace
 
@@ -36,9 +54,13 @@ void raise_unreadable(std::string_view what, std::string_view name) {
   error.raise();
 }
 
-Value document_of(const Value& value) {
-  return holds_letters(value) ? read_json(value.letters()).value() : value;
+Value document_from(const Value& json) {
+  Value out = document_of(json);
+  if (json.raw().find('E') != std::string_view::npos) drop_exponents(out);
+  return out;
 }
+
+std::string as_json_string(const Value& text) { return to_json(text); }
 
 Value member_of(const Value& object, std::string_view name) {
   try {
@@ -86,6 +108,13 @@ void read_into(const Value& value, bool& out) {
 }
 void read_into(const Value& value, double& out) {
   out = converted_or_raise(value.to_double(), value, "a number");
+}
+
+void read_into(const Value& value, float& out) {
+  const auto wide = read_as<double>(value);
+  if (std::abs(wide) > std::numeric_limits<float>::max())
+    Error(ErrorKind::data, "the number is too large for a float").raise();
+  out = static_cast<float>(wide);
 }
 
 void read_into(const Value& value, std::string& out) {

@@ -89,7 +89,8 @@ Steps& Steps::named_value(std::string name, std::string key, const Expr& express
   return *this;
 }
 
-Steps& Steps::to(std::string uri, Named parameters, Here here) {
+Steps& Steps::to(Text uri, Named parameters, Here here) {
+  here = uri.place.of(here);
   StepSpec& step = add("to", here);
   set(step, "uri", std::move(uri), here);
   append(step.parameters, parameters, step.where);
@@ -102,12 +103,14 @@ Steps& Steps::to(const EndpointBuilder& endpoint, Here here) {
   return *this;
 }
 
-Steps& Steps::to_d(std::string uri, Here here) {
+Steps& Steps::to_d(Text uri, Here here) {
+  here = uri.place.of(here);
   set(add("toD", here), "uri", std::move(uri), here);
   return *this;
 }
 
-Steps& Steps::wire_tap(std::string uri, Here here) {
+Steps& Steps::wire_tap(Text uri, Here here) {
+  here = uri.place.of(here);
   set(add("wireTap", here), "uri", std::move(uri), here);
   return *this;
 }
@@ -122,15 +125,18 @@ Steps& Steps::transform(Expr expression, Here here) {
   return *this;
 }
 
-Steps& Steps::set_header(std::string name, Expr expression, Here here) {
+Steps& Steps::set_header(Text name, Expr expression, Here here) {
+  here = name.place.of(here);
   return named_value("setHeader", std::move(name), expression, here);
 }
 
-Steps& Steps::set_property(std::string name, Expr expression, Here here) {
+Steps& Steps::set_property(Text name, Expr expression, Here here) {
+  here = name.place.of(here);
   return named_value("setProperty", std::move(name), expression, here);
 }
 
-Steps& Steps::set_variable(std::string name, Expr expression, Here here) {
+Steps& Steps::set_variable(Text name, Expr expression, Here here) {
+  here = name.place.of(here);
   return named_value("setVariable", std::move(name), expression, here);
 }
 
@@ -149,7 +155,8 @@ Steps& Steps::remove_property(std::string name, Here here) {
   return *this;
 }
 
-Steps& Steps::log(std::string message, Here here) {
+Steps& Steps::log(Text message, Here here) {
+  here = message.place.of(here);
   set(add("log", here), "message", std::move(message), here);
   return *this;
 }
@@ -195,11 +202,13 @@ Steps& Steps::convert_body_to(std::string type, Here here) {
 }
 
 Steps& Steps::process(ProcessFunction function, Here here) {
+  here = function.place.of(here);
   add("process", here).function = std::move(function);
   return *this;
 }
 
-Steps& Steps::bean(std::string name, Here here) {
+Steps& Steps::bean(Text name, Here here) {
+  here = name.place.of(here);
   set(add("bean", here), "ref", std::move(name), here);
   return *this;
 }

@@ -1,15 +1,30 @@
 // Typed events in the fluent DSL, written as the steps that a route file would have.
 #include "drom/dsl/steps.hpp"
 
+#include "model/attachment.hpp"
 #include "spi/call_id.hpp"
 
 namespace drom {
+namespace {
 
-Steps& Steps::send_event(std::string outbox, const std::string& type, bool has_key,
+struct HandledBody {
+  static void keep(Exchange& event) {
+    attach(event, std::make_shared<HandledBody>(HandledBody{event.message.body}));
+  }
+  static void restore(Exchange& event) {
+    if (const auto kept = attached<HandledBody>(event)) event.message.body = kept->body;
+    detach<HandledBody>(event);
+  }
+  Value body;
+};
+
+}  // namespace
+
+Steps& Steps::send_event(const std::string& outbox, const std::string& type, bool has_key,
                          bool is_optional, Here here) {
   using Kept = cpp_detail::IntoEvent;
   const auto send = [&](Steps& steps) {
-    steps.to(std::move(outbox), {{"type", type}}, here);
+    steps.to(outbox, {{"type", type}}, here);
     StepSpec& step = steps.steps_->back();
     step.parameters.back().data = true;
     const auto add_parameter = [&](const char* name, const char* property) {
@@ -29,8 +44,8 @@ Steps& Steps::send_event(std::string outbox, const std::string& type, bool has_k
   return *this;
 }
 
-Steps& Steps::handle_event(std::string inbox, const std::string& type, ProcessFunction handler,
-                           const Block& body, Here here) {
+Steps& Steps::handle_event(const std::string& inbox, const std::string& type,
+                           ProcessFunction handler, const Block& body, Here here) {
   // The id names the consumer in the inbox, so handlers can be added and moved.
   const std::string name = "handle-" + type;
   const auto once = [&](Steps& steps) {
@@ -40,13 +55,18 @@ Steps& Steps::handle_event(std::string inbox, const std::string& type, ProcessFu
   const auto guarded = [&](Steps& steps) {
     steps
         .idempotent_consumer(
-            [](const Exchange& event) { return event.header<std::string>(kEventId); },
-            std::move(inbox), once, here)
+            [](const Exchange& event) { return event.header<std::string>(kEventId); }, inbox, once,
+            here)
         .id(name);
   };
   return filter(
       [type](const Exchange& event) { return event.header<std::string>("eventType") == type; },
-      [&](Steps& steps) { steps.transacted(guarded, here); }, here);
+      [&](Steps& steps) {
+        steps.process(HandledBody::keep, here)
+            .transacted(guarded, here)
+            .process(HandledBody::restore, here);
+      },
+      here);
 }
 
 }  // namespace drom

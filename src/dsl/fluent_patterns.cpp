@@ -66,8 +66,8 @@ Steps& Steps::poll(std::string uri, Here here) {
   return then("poll", {{"uri", std::move(uri)}}, {}, here);
 }
 
-Steps& Steps::aggregate(const Expr& correlation, std::string strategy, const Block& body,
-                        Here here) {
+Steps& Steps::aggregate(const Expr& correlation, Text strategy, const Block& body, Here here) {
+  here = strategy.place.of(here);
   return then("aggregate", {{"aggregationStrategy", std::move(strategy)}}, body, here)
       .with("correlationExpression", correlation);
 }

@@ -19,7 +19,7 @@ class WorkerPool final : public boost::asio::execution_context::service {
   explicit WorkerPool(boost::asio::io_context& io) : service(io), io_(io) {}
 
   async<> run(const std::function<void()>& work) {
-    const Gate::Permit permit = co_await gate_->acquire();
+    const Gate::Permit permit = co_await admit();
     if (idle_.empty()) idle_.push_back(&lanes_.emplace_back(io_, "drom-worker"));
     const auto give_back = [this](Lane* lane) { idle_.push_back(lane); };
     const std::unique_ptr<Lane, decltype(give_back)> lane(idle_.back(), give_back);
@@ -32,6 +32,18 @@ class WorkerPool final : public boost::asio::execution_context::service {
   }
 
  private:
+  async<Gate::Permit> admit() {
+    for (uint64_t seen = admitted_ + 1; std::exchange(seen, admitted_) != admitted_;) {
+      Gate::Permit permit = co_await gate_->acquire(std::chrono::minutes(1));
+      if (!permit) continue;
+      ++admitted_;
+      co_return permit;
+    }
+    Error(ErrorKind::transient,
+          "none of the " + std::to_string(kWorkersMax) + " workers has become free for a minute",
+          "blocking code must not wait for a route that needs a worker too")
+        .raise();
+  }
   void shutdown() override { lanes_.clear(); }
 
   boost::asio::io_context& io_;
@@ -39,6 +51,7 @@ class WorkerPool final : public boost::asio::execution_context::service {
   std::shared_ptr<Gate> gate_ = std::make_shared<Gate>(*clock_, kWorkersMax);
   std::deque<Lane> lanes_;
   std::vector<Lane*> idle_;
+  uint64_t admitted_ = 0;
 };
 
 }  // namespace

@@ -96,7 +96,12 @@ Step make_process_step(ProcessFunction function) {
   return Step(make_processor(std::move(function)));
 }
 
-ProcessFunction blocking(ProcessFunction function) { return BlockingFunction{std::move(function)}; }
+ProcessFunction blocking(ProcessFunction function) {
+  const cpp_detail::ArgumentPlace place = function.place;
+  ProcessFunction out = BlockingFunction{std::move(function)};
+  out.place = place;
+  return out;
+}
 
 async<> cpp_detail::await_worker(const std::function<void()>& work) { return run_on_worker(work); }
 

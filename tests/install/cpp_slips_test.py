@@ -13,7 +13,8 @@ HEADERS = ["embedded", "proof", "connectors/mock", "dsl/saga", "spi/step_functio
 
 def compile_lines(compiler, lines):
     """As CMake's users do, with system headers: there a compiler hides the warnings inside templates."""
-    source = "".join(f"#include <drom/{name}.hpp>\n" for name in HEADERS) + "using namespace drom;\nstruct Order {} order;\n#line 1\n"
+    source = "".join(f"#include <drom/{name}.hpp>\n" for name in HEADERS)
+    source += "#include <filesystem>\nusing namespace drom;\nstruct Order {} order;\n#line 1\n"
     source += "".join(f"void slip{i}(Route& r, Exchange& e, App& app) {{ {line} }}\n" for i, line in enumerate(lines))
     return subprocess.run([compiler, "-std=c++20", "-fsyntax-only", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-isystem", f"{PREFIX}/include",
                            "-xc++", "-"], input=source, capture_output=True, text=True, check=False)

@@ -42,8 +42,9 @@ using CheckedResult = typename ValueIn<std::invoke_result_t<F&, Arguments...>>::
 
 // A builder that returns itself drops nothing.
 template <class T, class... Arguments>
-concept Dropped =
-    !std::is_void_v<T> && !std::is_reference_v<T> && (!std::same_as<T&, Arguments> && ...);
+concept Dropped = !std::is_void_v<T> &&
+                  (!std::is_reference_v<T> || std::is_const_v<std::remove_reference_t<T>>) &&
+                  (!std::same_as<T&, Arguments> && ...);
 
 template <class Signature>
 class Callback;

@@ -36,8 +36,9 @@ T unwrap(Result<T> result) {
 [[noreturn]] void raise_mismatch(const Value& found, std::string_view wanted);
 // Call it in a catch clause. `name` can be empty.
 [[noreturn]] void raise_unreadable(std::string_view what, std::string_view name);
-// JSON text as a document, and anything else as it is.
-Value document_of(const Value& value);
+// The JSON text of a converter as a document.
+Value document_from(const Value& json);
+std::string as_json_string(const Value& text);
 Value member_of(const Value& object, std::string_view name);
 std::string_view json_of(const Value& value, std::string& storage);
 std::string_view bytes_of(const Value& value);
@@ -45,6 +46,7 @@ int64_t signed_of(const Value& value, int64_t least, int64_t most);
 uint64_t unsigned_of(const Value& value, uint64_t most);
 void read_into(const Value& value, bool& out);
 void read_into(const Value& value, double& out);
+void read_into(const Value& value, float& out);
 void read_into(const Value& value, std::string& out);
 void read_into(const Value& value, Decimal& out);
 void read_into(const Value& value, Bytes& out);
@@ -52,12 +54,29 @@ void read_into(const Value& value, WallTime& out);
 void read_into(const Value& value, List& out);
 void read_into(const Value& value, Object& out);
 
+// A text is JSON, or else the content of a JSON string, as Value::of() gives it for an enum or an id.
+template <class T>
+T read_json_as(const Value& value) {
+  std::string storage;
+  try {
+    return cpp_detail::unwrap(ValueConverter<T>::from_json(json_of(value, storage)));
+  } catch (...) {
+    if (!value.is_text()) throw;
+    const std::exception_ptr first = std::current_exception();
+    try {
+      return cpp_detail::unwrap(
+          ValueConverter<T>::from_json(std::string_view(as_json_string(value))));
+    } catch (...) {
+      std::rethrow_exception(first);
+    }
+  }
+}
+
 template <class T>
 T read_as(const Value& value) {
   using Own = ValueConverter<T>;
   if constexpr (requires { Own::from_json(value.raw()); }) {
-    std::string storage;
-    return cpp_detail::unwrap(Own::from_json(json_of(value, storage)));
+    return read_json_as<T>(value);
   } else if constexpr (requires { Own::from_bytes(value.raw()); }) {
     return cpp_detail::unwrap(Own::from_bytes(bytes_of(value)));
   } else if constexpr (requires { Own::from_value(value); }) {
@@ -113,7 +132,7 @@ Value Value::of(T&& value) {
   using Plain = std::remove_cvref_t<T>;
   using Own = ValueConverter<Plain>;
   if constexpr (requires { Own::to_json(value); }) {
-    return cpp_detail::document_of(cpp_detail::payload_of(value));
+    return cpp_detail::document_from(cpp_detail::payload_of(value));
   } else if constexpr (requires { Own::to_bytes(value); }) {
     return Bytes(cpp_detail::unwrap(Own::to_bytes(value)));
   } else if constexpr (requires { Own::to_value(value); }) {

@@ -17,18 +17,22 @@ class SagaSteps {
   using Block = cpp_detail::Callback<void(SagaSteps&)>;
   explicit SagaSteps(Steps& steps) : steps_(steps) {}
 
-  SagaSteps& step(const std::string& name, const std::string& action, Here here = Here::current()) {
+  SagaSteps& step(const cpp_detail::PlacedText& name, const std::string& action,
+                  Here here = Here::current()) {
+    here = name.place.of(here);
     return step(name, Steps::Block(), here).with("action", action);
   }
-  SagaSteps& step(const std::string& name, const Steps::Block& action,
+  SagaSteps& step(const cpp_detail::PlacedText& name, const Steps::Block& action,
                   Here here = Here::current()) {
+    here = name.place.of(here);
     next().then("sagaStep", {{"name", name}}, action, here);
     return *this;
   }
   // The action takes the body as a type of the program, and returns the body for the next step.
   template <class F>
     requires(!std::invocable<F&, Steps&> && cpp_detail::Typed<F>)
-  SagaSteps& step(const std::string& name, F action, Here here = Here::current()) {
+  SagaSteps& step(const cpp_detail::PlacedText& name, F action, Here here = Here::current()) {
+    here = name.place.of(here);
     return step(name, [&](Steps& steps) { steps.process(std::move(action), here); }, here);
   }
   // Waits for saga:signal with this event.

@@ -38,22 +38,24 @@ class Try;
 
 // Builder for a sequence of steps. The vector that it fills must outlive it.
 class Steps {
+  using Text = cpp_detail::PlacedText;  // stands for std::string
+
  public:
   explicit Steps(std::vector<StepSpec>& steps) : steps_(&steps) {}
 
-  Steps& to(std::string uri, Named parameters = {}, Here here = Here::current());
+  Steps& to(Text uri, Named parameters = {}, Here here = Here::current());
   Steps& to(const EndpointBuilder& endpoint, Here here = Here::current());
-  Steps& to_d(std::string uri, Here here = Here::current());
-  Steps& wire_tap(std::string uri, Here here = Here::current());
+  Steps& to_d(Text uri, Here here = Here::current());
+  Steps& wire_tap(Text uri, Here here = Here::current());
   Steps& set_body(Expr expression, Here here = Here::current());
   Steps& transform(Expr expression, Here here = Here::current());
-  Steps& set_header(std::string name, Expr expression, Here here = Here::current());
-  Steps& set_property(std::string name, Expr expression, Here here = Here::current());
-  Steps& set_variable(std::string name, Expr expression, Here here = Here::current());
+  Steps& set_header(Text name, Expr expression, Here here = Here::current());
+  Steps& set_property(Text name, Expr expression, Here here = Here::current());
+  Steps& set_variable(Text name, Expr expression, Here here = Here::current());
   Steps& remove_header(std::string name, Here here = Here::current());
   Steps& remove_headers(std::string pattern, Here here = Here::current());
   Steps& remove_property(std::string name, Here here = Here::current());
-  Steps& log(std::string message, Here here = Here::current());
+  Steps& log(Text message, Here here = Here::current());
   Steps& delay(milliseconds duration, Here here = Here::current());
   Steps& delay(const Expr& time, Here here = Here::current());
   Steps& stop(Here here = Here::current());
@@ -67,12 +69,8 @@ class Steps {
   Steps& convert_body_to(std::string type, Here here = Here::current());
   // C++ code as a step, in the forms of spi/process_function.hpp. It must not block.
   Steps& process(ProcessFunction function, Here here = Here::current());
-  template <WaitingFunction F>
-  Steps& process(F function, Here here = Here::current()) {
-    return process(as_process_function(std::move(function)), here);
-  }
   // A function bound with Registry::bind_processor.
-  Steps& bean(std::string name, Here here = Here::current());
+  Steps& bean(Text name, Here here = Here::current());
 
   // `body` is called once, with the children: void(Steps&).
   template <class F>
@@ -113,8 +111,8 @@ class Steps {
     return children(step, body);
   }
   template <class F>
-  Steps& idempotent_consumer(Expr key, std::string repository, F body,
-                             Here here = Here::current()) {
+  Steps& idempotent_consumer(Expr key, Text repository, F body, Here here = Here::current()) {
+    here = repository.place.of(here);
     StepSpec& step = add("idempotentConsumer", here);
     set_expression(step, key, here);
     set(step, "idempotentRepository", std::move(repository), here);
@@ -138,7 +136,7 @@ class Steps {
   Steps& throttle(const Expr& expression, Here here = Here::current());
   Steps& poll(std::string uri, Here here = Here::current());
   using Block = cpp_detail::Callback<void(Steps&)>;
-  Steps& aggregate(const Expr& correlation, std::string strategy, const Block& body,
+  Steps& aggregate(const Expr& correlation, Text strategy, const Block& body,
                    Here here = Here::current());
   Steps& aggregate(const Expr& correlation, Merge function, const Block& body,
                    Here here = Here::current());
@@ -161,19 +159,21 @@ class Steps {
   // Adds the event that `make` returns to `outbox` ("outbox:orders"), in the open transaction. `make` is a
   // function as for process(); an empty std::optional adds nothing. The body stays as it is.
   template <class F>
-  Steps& publish(std::string outbox, F make, Here here = Here::current()) {
+  Steps& publish(Text outbox, F make, Here here = Here::current()) {
+    here = outbox.place.of(here);
     using Made = std::remove_cvref_t<cpp_detail::OutputOf<F>>;
     using Event = typename decltype(std::optional(std::declval<Made>()))::value_type;
     process(cpp_detail::adapt<cpp_detail::IntoEvent>(std::move(make)), here);
-    return send_event(std::move(outbox), cpp_detail::event_type<Event>(), cpp_detail::HasKey<Event>,
+    return send_event(outbox, cpp_detail::event_type<Event>(), cpp_detail::HasKey<Event>,
                       !std::same_as<Made, Event>, here);
   }
   // Calls `handler` once for each event of the type that it takes, and then runs `body`, in one transaction with
   // the idempotent repository `inbox`. Events of other types pass by.
   template <cpp_detail::Typed F>
-  Steps& handle(std::string inbox, F handler, const Block& body = {}, Here here = Here::current()) {
-    return handle_event(std::move(inbox), cpp_detail::event_type<cpp_detail::InputOf<F>>(),
-                        std::move(handler), body, here);
+  Steps& handle(Text inbox, F handler, const Block& body = {}, Here here = Here::current()) {
+    here = inbox.place.of(here);
+    return handle_event(inbox, cpp_detail::event_type<cpp_detail::InputOf<F>>(), std::move(handler),
+                        body, here);
   }
 
   // Sets the id or another option of the most recently added step.
@@ -228,9 +228,9 @@ class Steps {
   friend class Choice;
   friend class OnException;
   friend class Try;
-  Steps& send_event(std::string outbox, const std::string& type, bool has_key, bool is_optional,
-                    Here here);
-  Steps& handle_event(std::string inbox, const std::string& type, ProcessFunction handler,
+  Steps& send_event(const std::string& outbox, const std::string& type, bool has_key,
+                    bool is_optional, Here here);
+  Steps& handle_event(const std::string& inbox, const std::string& type, ProcessFunction handler,
                       const Block& body, Here here);
   // An error that `body` returns fails the build.
   template <class F, class Builder>

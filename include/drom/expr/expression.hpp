@@ -126,7 +126,8 @@ UsedFunction by_use(F function) {
     } else if constexpr (OtherPointer<T>) {
       return cpp_detail::call_checked(own, exchange) != nullptr;
     } else {
-      if constexpr (std::is_arithmetic_v<T> || std::is_convertible_v<T, const Value*>)
+      if constexpr (std::is_arithmetic_v<T> || std::is_enum_v<T> ||
+                    std::is_convertible_v<T, const Value*>)
         if (use == ExpressionUse::predicate)
           return static_cast<bool>(cpp_detail::call_checked(own, exchange));
       return Value::of(cpp_detail::call_checked(own, exchange));

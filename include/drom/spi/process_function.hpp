@@ -7,6 +7,7 @@
 // Event loop thread.
 #pragma once
 
+#include "drom/base/argument_place.hpp"
 #include "drom/model/exchange.hpp"
 #include "drom/rt/async.hpp"
 
@@ -165,19 +166,23 @@ class ProcessFunction : public std::function<void(Exchange&)> {
                                                        : plain)) {}
   template <class F>
     requires(cpp_detail::Typed<F> || !cpp_detail::Dropped<cpp_detail::OutputOf<F>>)
-  ProcessFunction(F own)
+  ProcessFunction(F own, std::source_location at = std::source_location::current())
       : Base(cpp_detail::adapt<
              std::conditional_t<cpp_detail::Typed<F>, cpp_detail::IntoBody, cpp_detail::Nowhere>>(
-            std::move(own))) {}
+            std::move(own))),
+        place{at, cpp_detail::kPlacesArguments} {}
   template <class F>
     requires(!cpp_detail::Typed<F> && cpp_detail::Dropped<cpp_detail::OutputOf<F>>)
   [[deprecated(
       "the value that this processor returns is dropped: use set_body() or filter(), or return Result<void>")]]
-  ProcessFunction(F own)
-      : Base(cpp_detail::adapt<cpp_detail::Nowhere>(std::move(own))) {}
+  ProcessFunction(F own, std::source_location at = std::source_location::current())
+      : Base(cpp_detail::adapt<cpp_detail::Nowhere>(std::move(own))),
+        place{at, cpp_detail::kPlacesArguments} {}
 
   // A coroutine fails the exchange here: only make_process_step() can run one.
   void operator()(Exchange& exchange) const;
+
+  cpp_detail::ArgumentPlace place;
 };
 // NOLINTEND(google-explicit-constructor)
 

@@ -30,6 +30,8 @@ Result<void> publish(Connection* connection, std::string_view table, const Event
     return sql::publish(connection, table, own);
   } catch (const Error::Exception& raised) {
     return raised.error;
+  } catch (const std::exception& other) {
+    return Error(ErrorKind::data, std::string("cannot write the event: ") + other.what());
   }
 }
 

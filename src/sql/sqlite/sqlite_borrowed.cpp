@@ -7,7 +7,8 @@
 namespace drom::sql {
 
 Result<void> run_borrowed(sqlite3* connection, const Command& command) {
-  if (!connection || sqlite3_get_autocommit(connection) != 0) return no_open_transaction();
+  if (!connection) return Error(ErrorKind::not_connected, "the connection is null");
+  if (sqlite3_get_autocommit(connection) != 0) return no_open_transaction();
   sqlite3_stmt* statement = nullptr;
   int code = sqlite3_prepare_v2(connection, command.sql.c_str(), -1, &statement, nullptr);
   const std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_finalize)> owner(statement,

@@ -32,7 +32,7 @@ class Interruption {
   Interruption() {
     signals_.async_wait([this](boost::system::error_code error, int) {
       happened_ = !error;
-      signals_.clear(error);
+      std::ignore = signals_.clear(error);
     });
   }
   bool happened() {

@@ -23,7 +23,8 @@ SharingCheck::SharingCheck(std::span<const RouteGraph::Call> calls) {
 }
 
 async<bool> SharingCheck::allows(const Scope& scope) {
-  if (scope.clock.steady() < known_until_) co_return obstacle_.empty();
+  bool allowed = obstacle_.empty();
+  if (scope.clock.steady() < known_until_) co_return allowed;
   const Result<std::string> found = co_await find_obstacle();
   // The first message reports an outage.
   if (!found && found.error().retryable()) co_return false;
@@ -34,7 +35,8 @@ async<bool> SharingCheck::allows(const Scope& scope) {
     scope.log.warn(
         scope.route,
         "messages do not share the transaction of the block with `batch`, because " + obstacle);
-  co_return obstacle.empty();
+  allowed = obstacle.empty();
+  co_return allowed;
 }
 
 async<Result<std::string>> SharingCheck::find_obstacle() const {
