@@ -78,7 +78,7 @@ void expect_host(SSL* ssl, const ConnectPlan& plan) {
 void Wire::close() {
   closed = true;
   ErrorCode ignored;  // close errors cannot be handled
-  socket.close(ignored);
+  std::ignore = socket.close(ignored);
 }
 
 async<Result<void>> connect_socket(std::shared_ptr<Wire> wire, Clock& clock, ConnectPlan plan) {
@@ -105,8 +105,8 @@ async<Result<void>> connect_socket(std::shared_ptr<Wire> wire, Clock& clock, Con
     if (!ec) break;
   }
   if (ec) co_return plan.unreachable(ec);
-  wire->socket.set_option(tcp::no_delay(true), ec);
-  wire->socket.non_blocking(true, ec);
+  std::ignore = wire->socket.set_option(tcp::no_delay(true), ec);
+  std::ignore = wire->socket.non_blocking(true, ec);
   if (plan.keep_alive) wire->socket.set_option(tcp::socket::keep_alive(true), ec);
   co_return Result<void>();
 }

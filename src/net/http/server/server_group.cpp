@@ -221,7 +221,7 @@ void HttpServer::distribute(boost::asio::ip::tcp::socket socket) {
     if (!server || server->draining_) return;
     boost::asio::ip::tcp::socket adopted(server->io_);
     boost::system::error_code failure;
-    adopted.assign(protocol, handover->descriptor, failure);
+    std::ignore = adopted.assign(protocol, handover->descriptor, failure);
     if (failure) return;
     handover->descriptor = -1;
     start_session(server, std::move(adopted), server->tls_);
