@@ -64,17 +64,10 @@ inline bool is_among(std::string_view word, std::initializer_list<std::string_vi
   return std::ranges::find(words, word) != words.end();
 }
 
-// In a Turkish locale, std::tolower('I') is not 'i'.
-constexpr char small_letter(int c) {
-  return static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-}
-constexpr char capital_letter(int c) {
-  return static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
-}
-
 inline std::string ascii_lower(std::string_view text) {
   std::string out(text);
-  for (char& c : out) c = small_letter(c);
+  for (char& c : out)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
   return out;
 }
 

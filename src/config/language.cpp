@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/text.hpp"
+#include "base/letter_case.hpp"
 #include "config/language_specs.hpp"
 #include "config/resource.hpp"
 #include "config/simple_text.hpp"

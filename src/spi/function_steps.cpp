@@ -97,7 +97,7 @@ Step make_process_step(ProcessFunction function) {
 }
 
 ProcessFunction blocking(ProcessFunction function) {
-  const cpp_detail::ArgumentPlace place = function.place;
+  const cpp_detail::ArgumentLocation place = function.place;
   ProcessFunction out = BlockingFunction{std::move(function)};
   out.place = place;
   return out;

@@ -4,7 +4,7 @@
 #include <array>
 #include <cctype>
 
-#include "base/text.hpp"
+#include "base/letter_case.hpp"
 #include "rt/route_units.hpp"
 #include "sql/quoting.hpp"
 

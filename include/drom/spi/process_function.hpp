@@ -7,7 +7,7 @@
 // Event loop thread.
 #pragma once
 
-#include "drom/base/argument_place.hpp"
+#include "drom/base/argument_location.hpp"
 #include "drom/model/exchange.hpp"
 #include "drom/rt/async.hpp"
 
@@ -182,7 +182,7 @@ class ProcessFunction : public std::function<void(Exchange&)> {
   // A coroutine fails the exchange here: only make_process_step() can run one.
   void operator()(Exchange& exchange) const;
 
-  cpp_detail::ArgumentPlace place;
+  cpp_detail::ArgumentLocation place;
 };
 // NOLINTEND(google-explicit-constructor)
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/text.hpp"
+#include "base/letter_case.hpp"
 #include "base/to_number.hpp"
 #include "codec/options.hpp"
 #include "codec/protobuf/proto_text.hpp"

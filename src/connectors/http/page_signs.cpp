@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/letter_case.hpp"
 #include "base/text.hpp"
 
 namespace drom::http {

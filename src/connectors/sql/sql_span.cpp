@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/text.hpp"
+#include "base/letter_case.hpp"
 
 namespace drom::sqlc {
 namespace {

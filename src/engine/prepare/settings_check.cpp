@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/text.hpp"
+#include "base/letter_case.hpp"
 #include "config/option_value.hpp"
 #include "config/properties.hpp"
 #include "config/suggest.hpp"

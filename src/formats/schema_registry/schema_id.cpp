@@ -2,7 +2,7 @@
 
 #include <cctype>
 
-#include "base/text.hpp"
+#include "base/letter_case.hpp"
 
 namespace drom::schema_registry {
 namespace {

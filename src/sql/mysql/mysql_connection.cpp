@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/text.hpp"
+#include "base/letter_case.hpp"
 #include "rt/failpoint.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/dialect/syntax.hpp"

@@ -14,7 +14,7 @@ inline constexpr bool kPlacesArguments = true;
 inline constexpr bool kPlacesArguments = false;
 #endif
 
-struct ArgumentPlace {
+struct ArgumentLocation {
   // `call` stays if the argument was made elsewhere.
   std::source_location of(std::source_location call) const {
     const bool is_in_call = is_known && at.line() > call.line() &&
@@ -36,7 +36,7 @@ struct PlacedText : std::string {
     requires std::constructible_from<std::string, A, B>
   PlacedText(A first, B second) : std::string(first, second) {}
 
-  ArgumentPlace place;
+  ArgumentLocation place;
 
  private:
   static std::string converted(std::string text) { return text; }
