@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "base/text.hpp"
+#include "base/to_number.hpp"
 #include "drom/proof.hpp"
 #include "prove/command.hpp"
 #include "rt/environment.hpp"
@@ -54,9 +55,10 @@ std::optional<int> read_proof_options(const std::vector<std::string>& words,
       out.files.files.push_back(*word);
     } else if (name == "--json" || name == "--no-cure") {
       out.json = out.json || name == "--json";
-    } else if (name != *word
-                   ? !set_proof_option(out, name, word->substr(name.size() + (defines ? 0 : 1)))
-                   : ++word == words.end() || !set_proof_option(out, name, *word)) {
+    } else {
+      const size_t skipped = name == *word ? 0 : name.size() + (defines ? 0 : 1);
+      if (skipped == 0) ++word;
+      if (word != words.end() && set_proof_option(out, name, word->substr(skipped))) continue;
       std::fprintf(stderr, "error: the option %s is unknown, or has no fitting value\n",
                    name.c_str());
       std::fprintf(stderr, kProofUsage, out.caller.c_str());

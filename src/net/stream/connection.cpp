@@ -51,7 +51,7 @@ async<ErrorCode> run_step(std::shared_ptr<Wire> wire, Clock& clock, milliseconds
   });
   const bool ended = co_await alarm->wait(timeout);
   ErrorCode ignored;  // close errors cannot be handled
-  if (!ended || *result) wire->socket.close(ignored);
+  if (!ended || *result) std::ignore = wire->socket.close(ignored);
   co_return *result;
 }
 
@@ -107,7 +107,7 @@ async<Result<void>> connect_socket(std::shared_ptr<Wire> wire, Clock& clock, Con
   if (ec) co_return plan.unreachable(ec);
   std::ignore = wire->socket.set_option(tcp::no_delay(true), ec);
   std::ignore = wire->socket.non_blocking(true, ec);
-  if (plan.keep_alive) wire->socket.set_option(tcp::socket::keep_alive(true), ec);
+  if (plan.keep_alive) std::ignore = wire->socket.set_option(tcp::socket::keep_alive(true), ec);
   co_return Result<void>();
 }
 
