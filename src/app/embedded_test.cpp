@@ -182,6 +182,13 @@ TEST_F(Embedding, AFailedStartSaysWhy) {
   EXPECT_TRUE(ask("direct:in").starts_with("cancelled"));
 }
 
+TEST_F(Embedding, WarnsOfAQueueThatNoRouteConsumes) {
+  make();
+  engine->start().value();
+  ask("seda:typo");
+  EXPECT_TRUE(logs("no route consumes 'seda:typo'"));
+}
+
 TEST_F(Embedding, SignalsStayWithTheProgram) {
   make().from("direct:blocked").process([](int number) {
     sigset_t mask;

@@ -14,7 +14,8 @@ async<Result<void>> start_when_there(EngineContext::Hook& hook, Alarm& stop, Log
     if (done.error().kind == ErrorKind::transient && --transient_left == 0) co_return done;
     if (attempt == 1) log.warn("drom", "waiting for " + hook.name + ": " + done.error().message());
     const bool stopped = co_await stop.wait(kRetry.full(attempt));
-    if (stopped) co_return Error(ErrorKind::cancelled, "stopped while waiting for it");
+    if (stopped)
+      co_return Error(ErrorKind::cancelled, "stopped while waiting for it: " + done.error().what);
   }
 }
 

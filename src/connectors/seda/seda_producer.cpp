@@ -34,6 +34,10 @@ class SedaProducer final : public Producer {
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
       if (queue_.declared() == 0 && no_consumer(exchange)) continue;
+      // No check at load time has seen the URI of Engine::send().
+      if (queue_.declared() == 0 && !exchange.from_route && !std::exchange(warned_, true))
+        scope.log.warn(scope.route, "no route consumes 'seda:" + options_.name +
+                                        "', so its messages are lost at the stop (check the name)");
       if (queue_.full()) {
         Result<bool> room = co_await make_room(scope.clock);
         if (!room) {
@@ -134,6 +138,7 @@ class SedaProducer final : public Producer {
 
   Queue& queue_;
   Options options_;
+  bool warned_ = false;
   bool closed_ = false;
 };
 
