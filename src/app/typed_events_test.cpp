@@ -78,6 +78,21 @@ TEST_F(TypedEvents, TheStepsBehindAHandlerGetTheEvent) {
             R"({"id":7})");
 }
 
+TEST_F(TypedEvents, ADeadLetterIsTheEventAndAPartIsRefused) {
+  from("dead").process([this](const Placed& event) { seen.push_back(event.id); });
+  from("in")
+      .dead_letter_channel("direct:dead")
+      .handle(
+          "inbox", [](const Placed&) { return Paid{900}; },
+          [](Steps& s) { s.process([](Exchange&) { return declined(); }); });
+  from("parts").split(body(), [this](Steps& s) { add_handlers(s); });
+  const Named headers = {{"eventType", "placed"}, {"eventId", "a"}};
+  for (int i = 0; i < 2; ++i) send("in", Value::of(Placed{7}), headers);
+  EXPECT_TRUE(
+      send("parts", Value::of(std::vector<Placed>(2)), headers).starts_with("bug: the parts"));
+  EXPECT_EQ(seen, (std::vector{7, 7}));
+}
+
 TEST(Converter, CanWriteStringsAndExponentsAndThrow) {
   EXPECT_EQ(Value::of(WrittenJson{R"({"a":[1.999E1,1.10]})"}).to_text(), R"({"a":[19.99,1.10]})");
   EXPECT_EQ(Value::of(WrittenJson{R"("paid")"}).get<WrittenJson>().text, R"("paid")");

@@ -2,6 +2,7 @@
 #include "drom/dsl/steps.hpp"
 
 #include "model/attachment.hpp"
+#include "model/error_place.hpp"
 #include "spi/call_id.hpp"
 
 namespace drom {
@@ -17,6 +18,13 @@ struct HandledBody {
   }
   Value body;
 };
+
+Result<std::string> id_of_whole_event(const Exchange& event) {
+  if (part_number(event).empty()) return event.header<std::string>(kEventId);
+  return Error(ErrorKind::bug,
+               "the parts of a split can share their eventId, so handle() would skip all but one",
+               "split inside handle(), or use idempotent_consumer() with a key for each part");
+}
 
 }  // namespace
 
@@ -48,25 +56,22 @@ Steps& Steps::handle_event(const std::string& inbox, const std::string& type,
                            ProcessFunction handler, const Block& body, Here here) {
   // The id names the consumer in the inbox, so handlers can be added and moved.
   const std::string name = "handle-" + type;
-  const auto once = [&](Steps& steps) {
+  const auto work = [&](Steps& steps) {
     steps.process(std::move(handler), here);
     if (body) body(steps);
   };
+  const auto restore = [&](Steps& steps) { steps.process(HandledBody::restore, here); };
+  // A dead letter must be the event, and not what the handler has made of it.
+  const auto once = [&](Steps& steps) {
+    steps.process(HandledBody::keep, here)
+        .do_try([&](Try& block) { block.steps(work).do_finally(restore, here); }, here);
+  };
   const auto guarded = [&](Steps& steps) {
-    steps
-        .idempotent_consumer(
-            [](const Exchange& event) { return event.header<std::string>(kEventId); }, inbox, once,
-            here)
-        .id(name);
+    steps.idempotent_consumer(id_of_whole_event, inbox, once, here).id(name);
   };
   return filter(
       [type](const Exchange& event) { return event.header<std::string>("eventType") == type; },
-      [&](Steps& steps) {
-        steps.process(HandledBody::keep, here)
-            .transacted(guarded, here)
-            .process(HandledBody::restore, here);
-      },
-      here);
+      [&](Steps& steps) { steps.transacted(guarded, here); }, here);
 }
 
 }  // namespace drom
