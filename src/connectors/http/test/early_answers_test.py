@@ -11,7 +11,9 @@ SIZE = 24_000_000  # more than the buffers of a connection take
 
 
 class Hasty(HttpMock):
-    """The path says what follows the answer. `arrived` gets the size of each body that is read."""
+    """The path says what follows the answer. `arrived` gets the size of each body that is read.
+
+    It ends each connection after the request. So each call needs a server of its own, or it could find that connection in the pool."""
 
     def __init__(self):
         self.arrived = queue.Queue()
@@ -47,7 +49,6 @@ class EarlyAnswers(PeerCase):
         self.file = f"uploadDirectory={self.folder}&fileName=large"
 
     def test_the_rest_is_sent_or_missed(self):
-        # A server ends each connection after its request, so no call may find an earlier one's in the pool.
         servers = {path: self.enterContext(Hasty()) for path in ("reads", "closes", "declines", "memory")}
         fetch = self.enterContext(HttpMock(lambda _: (200, b"x" * SIZE))).url + "?maxResponseSize=1GB"
         self.start(*(trying(path, {"to": f"{servers[path].url}/{path}?{self.file}"}) for path in ("reads", "closes", "declines")),
@@ -61,20 +62,20 @@ class EarlyAnswers(PeerCase):
         self.until_logged("declined the rest")
 
     def test_the_same_holds_for_a_streamed_answer(self):
-        server = self.enterContext(Streamed())
+        servers = {path: self.enterContext(Streamed()) for path in ("reads", "closes", "unread")}
         pool = self.enterContext(ThreadPoolExecutor())
-        calls = {path: {"to": f"{server.url}/{path}?{self.file}&disableStreamCache=true"} for path in ("reads", "closes")}
-        self.start(*(trying(path, call, {"log": "began " + path}, body("<${body}>")) for path, call in calls.items()),
-                   trying("unread", calls["reads"], {"setBody": {"constant": "dropped"}}))
+        calls = {path: {"to": f"{server.url}/{path}?{self.file}&disableStreamCache=true"} for path, server in servers.items()}
+        self.start(*(trying(path, calls[path], {"log": "began " + path}, body("<${body}>")) for path in ("reads", "closes")),
+                   trying("unread", calls["unread"], {"setBody": {"constant": "dropped"}}))
         for path, expected in ("reads", "^<okay>$"), ("closes", "^transient: .*before it had the whole request"):
             answer = pool.submit(self.post, "/" + path)
             self.until_logged("began " + path)
-            server.go_on.put(1)
+            servers[path].go_on.put(1)
             self.assertRegex(answer.result()[1], expected)
-        self.assertEqual(server.arrived.get(timeout=PATIENCE_S), SIZE)
+        self.assertEqual(servers["reads"].arrived.get(timeout=PATIENCE_S), SIZE)
         self.assertEqual(self.post("/unread")[1], "dropped")
         self.until_logged("was not sent to its end")
-        server.go_on.put(1)
+        servers["unread"].go_on.put(1)
 
 
 if __name__ == "__main__":
