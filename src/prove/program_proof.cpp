@@ -33,12 +33,15 @@ bool set_proof_option(cli::ProveOptions& out, const std::string& name, const std
     return true;
   };
   if (name == "--jobs") return to_number(value, out.jobs) && out.jobs >= 1 && out.jobs <= 256;
-  if (name == "--stub" && value.find(',') != std::string::npos) return false;
+  if (name == "--stub") {
+    for (const std::string_view scheme : fields_of(value, ','))
+      out.files.stubs.emplace_back(scheme);
+    return true;
+  }
   return set("--body", out.body) || set("--route", out.route) || set("--header", out.headers) ||
          set("--key", out.key) || set("-D", out.files.defines) ||
-         set("--define", out.files.defines) || set("--stub", out.files.stubs) ||
-         set("--scratch-url", out.scratch_urls) || set("--filter", out.filter) ||
-         set("--only", out.only) || set("--junit", out.junit);
+         set("--define", out.files.defines) || set("--scratch-url", out.scratch_urls) ||
+         set("--filter", out.filter) || set("--only", out.only) || set("--junit", out.junit);
 }
 
 // An exit code if the proof is not to run.

@@ -52,6 +52,13 @@ TEST(ProgramProof, PassesAHandlerBehindAnInbox) {
   EXPECT_TRUE(proof.ok() && says(proof, " kills")) << proof.report;
 }
 
+TEST(ProgramProof, TakesSeveralStubsInOneOption) {
+  const auto setup = [](App& app) { app.routes().from("direct:a").to("one:a").to("two:a"); };
+  EXPECT_EQ(prove_routes(setup, {"--body", "a", "--stub", "one"}).exit_code, 78);
+  const ProofResult proof = prove_routes(setup, {"--body", "a", "--stub", "one,two"});
+  EXPECT_TRUE(says(proof, " kills")) << proof.report;
+}
+
 TEST(ProgramProof, DoesNotPassWhatItHasNotTried) {
   const auto setup = [](App& app) { app.routes().from("direct:a").log("a"); };
   EXPECT_EQ(prove_routes(setup, {}).exit_code, 64);
