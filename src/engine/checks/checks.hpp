@@ -19,6 +19,9 @@ void check_error_names(const ContextSpec& spec, std::span<const WrittenEndpoint>
 // Error handlers that take good events from a relay, or that never act.
 void check_handlers(const RouteSpec& spec, const std::string& id, BuildContext& context,
                     Diagnostics& out);
+// Blocks with `batch` that never get more than one message.
+void check_batch_positions(const RouteSpec& spec, const std::string& id, BuildContext& context,
+                           Diagnostics& out);
 // Keys that the messages of several tenants share.
 void check_tenant_keys(const ContextSpec& spec, std::span<const BuiltRoute> routes,
                        BuildContext& context, Diagnostics& out);

@@ -192,6 +192,25 @@ class NoEffect(Case):
         self.warns("joins that of its caller", SQLITE, called, sender({"transacted": {"steps": [{"to": "direct:b"}]}}))
         self.is_quiet(SQLITE, called, sender("direct:b"))
 
+    def test_a_batch_that_never_gets_a_second_message(self):
+        write, plain = {"to": "sql:DELETE FROM t"}, {"transacted": {}}
+        block = [{"transacted": {"batch": "{{size:100}}"}}, write]
+        some = {"simple": "${body} != null", "steps": block}
+
+        def split(*steps):
+            return {"split": {"simple": "${body}", "steps": steps}}
+
+        for words, *steps in (("the `filter` around", {"filter": some}), ("the `choice` around", {"choice": {"when": [some]}}),
+                              ("the `filter` around", split({"filter": some})), ("the `threads` around", {"threads": {}}, *block),
+                              ("joins the one at r.yaml:2", plain, *block), ("joins the one at r.yaml:2", plain, split(*block))):
+            self.warns(words, SQLITE, route("seda:in", *steps))
+            self.is_quiet(SQLITE, route("seda:in", *steps), properties=["size=1"])
+        self.warns("called for one message", SQLITE, route("direct:b", *block), sender("direct:b"))
+        for steps in ([split(*block)], [block[0], split(write)]):
+            self.is_quiet(SQLITE, route("direct:b", *steps), sender("direct:b"))
+        for steps in (block, [{"step": {"steps": block}}], [block[0], {"filter": some | {"steps": [write]}}]):
+            self.is_quiet(SQLITE, route("seda:in", *steps))
+
 
 class LiteralText(Case):
     code = "E0818"
