@@ -11,7 +11,6 @@ namespace drom::bench {
 namespace {
 
 constexpr const char* kBareSlot = "drom_bench_bare";
-constexpr const char* kSlot = "drom_bench";
 
 // The insert messages of pgoutput, column by column; nothing is kept.
 class BareReader {

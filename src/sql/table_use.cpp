@@ -25,6 +25,7 @@ TableUse TableUse::of(std::string_view statement, const Syntax& syntax) {
   const SessionState::Kind state = syntax.state_left(tokens).kind;
   out.leaves_state = (state != SessionState::Kind::none && state != SessionState::Kind::unseen) ||
                      begins_with(tokens, "set") || begins_with(tokens, "pragma");
+  out.can_commit = syntax.inner_commits && state == SessionState::Kind::unseen;
   out.opaque = has_words(
       tokens,
       "@|lastval|currval|last_insert_id|last_insert_rowid|scope_identity|row_count|changes|set_config");

@@ -22,6 +22,7 @@ struct TableUse {
   bool has_result = false;    // which can still fail its message
   bool leaves_state = false;  // such as a setting, which the rest of its transaction sees
   bool ends_deferral = false;   // it makes all constraints immediate
+  bool can_commit = false;      // the transaction around it
   Database* changes = nullptr;  // set by a step that can write to the user's tables
 };
 

@@ -29,5 +29,12 @@ TEST(TableUse, StatementsOnOtherTablesDoNotMeet) {
     EXPECT_FALSE(meets_insert_of_orders(statement)) << statement;
 }
 
+TEST(TableUse, AProcedureCanCommitOnlyWhereTheServerLetsIt) {
+  EXPECT_TRUE(TableUse::of("CALL archive($1)", kMysql).can_commit);
+  EXPECT_TRUE(TableUse::of("TRUNCATE lines", kMysql).can_commit);
+  EXPECT_FALSE(TableUse::of("CALL archive($1)", kPostgres).can_commit);
+  EXPECT_FALSE(TableUse::of("REPLACE INTO lines SELECT archive($1)", kMysql).can_commit);
+}
+
 }  // namespace
 }  // namespace drom::sql

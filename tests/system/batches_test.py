@@ -162,9 +162,18 @@ class MariaDb(Sqlite):
     kind = "mysql"
 
     def test_the_parts_in_a_transaction_share_round_trips_without_an_option(self):
+        if os.environ.get("DROM_PREFIX_MARIADB"):
+            self.skipTest("MySQL shares only the commit")
         seen = "(SELECT variable_value FROM information_schema.session_status WHERE variable_name = 'COM_STMT_EXECUTE')"
         self.load(f'transacted: {{}}, {split(INSERT)}, to: "sql:INSERT INTO notes (id) VALUES ({seen})"')
         self.assertLess(self.ids("notes")[0], ROWS / 10)
+
+    def test_a_procedure_that_commits_doubles_no_row(self):
+        procedure = ("DELIMITER //\nCREATE PROCEDURE note(n integer, name text) BEGIN START TRANSACTION; "
+                     "INSERT INTO notes (id) VALUES (n); INSERT INTO items VALUES (n, name); END//")
+        self.load(split(f'{BATCH}, to: "sql:CALL note(:#id, :#name)"'), {7: "bad"}, [procedure])
+        self.assertEqual(self.ids("notes"), [n for n in range(ROWS) if n != 7])
+        self.assertEqual(self.db.log().count("a procedure or DDL could commit"), 1)
 
     def test_a_rollback_that_leaves_rows_is_reported(self):
         for engine, warns in (("InnoDB", False), ("MyISAM", True)):
@@ -189,6 +198,13 @@ class Postgres(Sqlite):
         self.assertEqual(self.ids("tree"), [n for n in range(ROWS) if n != 20])
         self.assertLess(self.commits("tree"), 15)
 
+    def test_a_deferred_constraint_is_found_behind_a_view_and_a_parent(self):
+        leaf = TREE.replace("tree", "leaf")
+        for ways in ("CREATE VIEW twig AS TABLE leaf; CREATE VIEW tree AS TABLE twig",
+                     "CREATE TABLE tree (LIKE leaf) PARTITION BY RANGE (id); ALTER TABLE tree ATTACH PARTITION leaf DEFAULT"):
+            self.load(split(f"{BATCH}, {LINK}"), statements=[leaf, ways])
+            self.assertEqual(self.ids("leaf"), [n for n in range(ROWS) if n != 20], ways)
+
     def test_a_setting_ends_with_its_message(self):
         sets = 'filter: { simple: "${body[id]} == 10", steps: [to: "sql:SET LOCAL app.name = admin"] }'
         self.poll(f"""{BATCH}, {sets}, to: "sql:INSERT INTO items VALUES (:#id, current_setting('app.name', true))" """)
@@ -198,9 +214,11 @@ class Postgres(Sqlite):
 
     def test_no_message_is_repeated_behind_one_whose_commit_stays_lost(self):
         handler = "\n- errorHandler: { defaultErrorHandler: { redeliveryPolicy: { maximumRedeliveries: 1, redeliveryDelay: 1 } } }"
-        # The view hides the deferred trigger, which ends the session at two commits.
+        # A first trigger hides the deferred one, which ends the session at two commits.
         self.prepare(handler + f'\n- from: {{ uri: "outbox:in", steps: [{BATCH}, to: "sql:INSERT INTO v VALUES (:#${{body}})"] }}',
-                     "CREATE TABLE got (n text, id serial); CREATE VIEW v AS SELECT n FROM got; CREATE SEQUENCE ends",
+                     "CREATE TABLE got (n text, id serial); CREATE TABLE v (n text); CREATE SEQUENCE ends",
+                     "CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO got VALUES (new.n); "
+                     "RETURN NULL; END $$; CREATE TRIGGER pass BEFORE INSERT ON v FOR EACH ROW EXECUTE FUNCTION pass()",
                      "CREATE FUNCTION die() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF nextval('ends') < 3 THEN "
                      "PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(9); END IF; RETURN NULL; END $$",
                      "CREATE CONSTRAINT TRIGGER die AFTER INSERT ON got INITIALLY DEFERRED FOR EACH ROW WHEN (new.n = '10') "

@@ -45,7 +45,7 @@ bool fit_into_transaction(std::span<const RouteGraph::Call> calls) {
     if (own.empty() && call.deferred.empty()) return false;
     if (own.empty()) continue;
     const auto* const user = interface_of<sql::UsesTables>(*call.producer);
-    if (user && user->table_use().leaves_state) return false;
+    if (user && (user->table_use().leaves_state || user->table_use().can_commit)) return false;
     if (data_source.empty()) data_source = own;
     if (own != data_source || !call.producer->takes_batches() || (has_sent && !call.in_unit))
       return false;

@@ -120,6 +120,7 @@ struct Syntax {
   Flag bracket_names;       // [a name]
   Flag sign_operators;      // ? and @ are operators
   Flag drops_offsets;       // of a text, in the usual type for times
+  Flag inner_commits;       // a procedure or DDL can commit the transaction in which it runs
   Required<SessionState (*)(const std::vector<std::string_view>& tokens)> state_left;
 
   Piece<0> script_start;  // begins a printed script, for the defaults of the database's own client

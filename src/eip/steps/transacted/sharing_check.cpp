@@ -16,6 +16,7 @@ SharingCheck::SharingCheck(std::span<const RouteGraph::Call> calls) {
     const bool is_first = !all_.changes && !call.position.chosen;
     all_.ends_deferral |= use.ends_deferral && is_first;
     all_.leaves_state |= use.leaves_state || (use.ends_deferral && !all_.ends_deferral);
+    all_.can_commit |= use.can_commit;
     all_.opaque |= use.opaque;
     all_.names.insert(use.written);
     if (use.changes) all_.changes = use.changes;
@@ -43,6 +44,9 @@ async<Result<std::string>> SharingCheck::find_obstacle() const {
   if (all_.leaves_state)
     co_return std::string(
         "one would see the setting, lock or temporary table of another (remove `batch` or that statement)");
+  if (all_.can_commit)
+    co_return std::string(
+        "a procedure or DDL could commit for messages that then run again (write its statements as steps, or remove `batch`)");
   if (!all_.changes || all_.ends_deferral) co_return std::string();
   const auto& query = sql::Syntax::of(all_.changes->dialect()).catalog.checked_at_commit;
   if (!query) co_return std::string();

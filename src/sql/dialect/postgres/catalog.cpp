@@ -106,9 +106,13 @@ constexpr CatalogSql kPostgresCatalog = {
     .leave_schema = "SELECT set_config('search_path', current_setting('drom.search_path'), true)",
     .explain = explain_verbose,
     .lacks_setting = "",
+    // A write also reaches a table through its parents, and through views and rules.
     .checked_at_commit =
-        "SELECT DISTINCT relname::text FROM pg_trigger JOIN pg_class AS c ON c.oid = tgrelid "
-        "WHERE tginitdeferred",
+        R"(WITH RECURSIVE t(oid) AS (SELECT tgrelid FROM pg_trigger WHERE tginitdeferred
+UNION SELECT above FROM t JOIN (SELECT inhrelid, inhparent FROM pg_inherits
+  UNION ALL SELECT refobjid, ev_class FROM pg_rewrite AS r JOIN pg_depend ON objid = r.oid
+  WHERE classid = 'pg_rewrite'::regclass AND refclassid = 'pg_class'::regclass) AS e(oid, above) USING (oid))
+SELECT DISTINCT relname::text FROM t JOIN pg_class USING (oid))",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
         "WHERE table_schema NOT IN ('pg_catalog', 'information_schema') AND (table_schema, "
