@@ -39,7 +39,8 @@ class Topic:
         time.sleep(0.3)  # until the broker leads the partitions
 
     def fill(self, count: int) -> None:
-        producer = Producer({"bootstrap.servers": kafka(), "queue.buffering.max.messages": 0, "enable.idempotence": True})
+        producer = Producer({"bootstrap.servers": kafka(), "queue.buffering.max.messages": 0, "enable.idempotence": True,
+                             "max.in.flight": 1})
         for number in range(count):
             producer.produce(self.name, self.bodies[number % KEYS], partition=number % PARTITIONS)
         producer.flush()

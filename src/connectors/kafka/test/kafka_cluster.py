@@ -125,7 +125,7 @@ class Cluster:
         self._administer(AdminClient.alter_configs, ConfigResource("topic", topic, settings))
 
     def write(self, topic, values):
-        producer = Producer({"bootstrap.servers": self.brokers, "log_level": 0, "enable.idempotence": True})
+        producer = Producer({"bootstrap.servers": self.brokers, "log_level": 0, "enable.idempotence": True, "max.in.flight": 1})
         for value in values:
             producer.produce(topic, value)
         until(lambda: producer.flush(1) == 0, f"{topic} takes records")

@@ -75,9 +75,10 @@ class KafkaTest : public ::testing::Test {
 
   // Written and acknowledged, in order.
   void write(const std::string& topic, const std::vector<Written>& records) {
-    Handle producer(rd_kafka_new(RD_KAFKA_PRODUCER,
-                                 settings({{"linger.ms", "1"}, {"enable.idempotence", "true"}}),
-                                 nullptr, 0));
+    Handle producer(rd_kafka_new(
+        RD_KAFKA_PRODUCER,
+        settings({{"linger.ms", "1"}, {"enable.idempotence", "true"}, {"max.in.flight", "1"}}),
+        nullptr, 0));
     rd_kafka_topic_t* to = rd_kafka_topic_new(producer.get(), topic.c_str(), nullptr);
     for (const Written& one : records) {
       void* value = one.tombstone ? nullptr : const_cast<char*>(one.value.data());

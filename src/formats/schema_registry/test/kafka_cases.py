@@ -27,7 +27,8 @@ class Kafka(WithRegistry):
         admin = AdminClient(BROKERS)
         for made in admin.create_topics([NewTopic(name, 1) for name in (self.topic, self.other)]).values():
             made.result()
-        self.producer = Producer(BROKERS | {"enable.idempotence": True})
+        # A broker can refuse the first requests for a new topic and take a later one, after which their retries fail.
+        self.producer = Producer(BROKERS | {"enable.idempotence": True, "max.in.flight": 1})
 
     def endpoint(self, topic, options):
         return {"uri": f"kafka:{topic}",
