@@ -44,6 +44,7 @@ NOT_SENT: dict[str, tuple[str, ...]] = {
     # Several other databases
     **dict.fromkeys(("src/outbox/table/dialect/standard_sql", "src/outbox/relay/blocked_rows", "src/outbox/relay/tenants/"), ("",)),
     "src/durable/work_rows": ("(due_at, seq)",),
+    "src/outbox/table/own_connection": ("payload_bytes",),
     "src/outbox/operate/work_pages": ("NOT NULL AND t.status",),
     "src/sql/dialect/table": ("IF NOT EXISTS",),
     "src/sql/leases": ("SELECT l.bucket",),
