@@ -36,7 +36,7 @@ class BareSqlite final : public BareDatabase {
     for (const Command& command : commands) {
       sqlite3_stmt* const statement = prepared(command.sql);
       for (size_t i = 0; i < command.params.size(); ++i)
-        bind(statement, static_cast<int>(i + 1), command.params[i]);
+        bind(statement, i + 1, command.params[i]);
       out.clear();
       last_column.clear();
       int code = 0;
@@ -61,7 +61,10 @@ class BareSqlite final : public BareDatabase {
             sqlite3_errmsg(db_));
     return statement;
   }
-  static void bind(sqlite3_stmt* statement, int at, const Param& param) {
+  // SQLite takes $1 for a name, and numbers the names in the order in which they first appear.
+  static void bind(sqlite3_stmt* statement, size_t position, const Param& param) {
+    const std::string name = "$" + std::to_string(position);
+    const int at = sqlite3_bind_parameter_index(statement, name.c_str());
     if (const auto* number = std::get_if<int64_t>(&param)) {
       sqlite3_bind_int64(statement, at, *number);
       return;
