@@ -3,7 +3,7 @@
 set -uo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 build=$1 wanted=${2:-.} status=0 ran=0
-export DROM_PROGRAM=$build/bin/drom
+export DROM_PROGRAM=$(readlink -f "$build/bin/drom")  # some benchmarks run it in another folder
 
 for program in "$build"/bin/*_bench "$here"/*_bench.py; do
   [[ -x $program && $(basename "$program") =~ $wanted ]] || continue
