@@ -52,6 +52,7 @@ double drain_bare(BareDatabase& db, size_t rows) {
     trip.push_back(read);
     ids = db.run(trip, together);
     total += ids.size();
+    check(total <= rows, "the marks of the bare loop match no rows");
   } while (!ids.empty());
   check(total == rows, "the bare loop has not seen all rows");
   return static_cast<double>(rows) / seconds_since(start);
