@@ -35,8 +35,7 @@ class BareSqlite final : public BareDatabase {
     if (together) script("BEGIN IMMEDIATE");
     for (const Command& command : commands) {
       sqlite3_stmt* const statement = prepared(command.sql);
-      for (size_t i = 0; i < command.params.size(); ++i)
-        bind(statement, i + 1, command.params[i]);
+      for (size_t i = 0; i < command.params.size(); ++i) bind(statement, i + 1, command.params[i]);
       out.clear();
       last_column.clear();
       int code = 0;
