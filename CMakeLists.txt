@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(dromedary VERSION 0.4.0 DESCRIPTION "Integration engine with transactional guarantees" LANGUAGES CXX)
+project(dromedary VERSION 0.5.0 DESCRIPTION "Integration engine with transactional guarantees" LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
