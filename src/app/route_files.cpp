@@ -94,7 +94,7 @@ class FileFinder {
         stored.push_back(file);
         continue;
       }
-      if (is_yaml(file)) linked.insert(identity(file));
+      if (has_yaml_name(file)) linked.insert(identity(file));
       const Result<bool> wanted = is_wanted(file);
       if (!wanted) return wanted.error();
       if (!*wanted) continue;
@@ -104,7 +104,7 @@ class FileFinder {
       for (const fs::path& part : below) outer_.push_back(std::exchange(above, above / part));
     }
     for (const fs::path& file : stored)
-      if (is_yaml(file) && !linked.contains(identity(file)))
+      if (has_yaml_name(file) && !linked.contains(identity(file)))
         note(file, "Kubernetes keeps copies in folders that begin with '..'");
     if (any) return {};
     return Error(ErrorKind::config,
@@ -120,15 +120,10 @@ class FileFinder {
   }
 
  private:
-  static bool is_yaml(const fs::path& file) {
-    const std::string extension = folded_name(file.extension().string());
-    return extension == ".yaml" || extension == ".yml";
-  }
-
   Result<bool> is_wanted(const fs::path& file) {
     std::error_code ignored;
     if (fs::is_directory(file, ignored)) return note(file, "the folder cannot be read", true);
-    if (!is_yaml(file)) return note_other(file);
+    if (!has_yaml_name(file)) return note_other(file);
     if (!fs::is_regular_file(file, ignored)) return note(file, "it leads to no file", true);
     const std::optional<std::string> text = head_of(file, kYamlBytesMax);
     const YamlKind kind = text ? kind_of_yaml(*text) : YamlKind::routes;  // loading reports it
@@ -228,6 +223,11 @@ class FileFinder {
 };
 
 }  // namespace
+
+bool has_yaml_name(const fs::path& file) {
+  const std::string extension = folded_name(file.extension().string());
+  return extension == ".yaml" || extension == ".yml";
+}
 
 std::vector<fs::path> files_below(const fs::path& folder) {
   std::vector<fs::path> out;

@@ -31,6 +31,8 @@ struct FoundFiles {
 // after an error. Errors: config, for a name that does not exist or a folder that gives no file.
 Result<void> find_files(const std::vector<std::string>& names, Wanted wanted, FoundFiles& out);
 
+bool has_yaml_name(const std::filesystem::path& file);
+
 // All below `folder` that is no folder, through links too, sorted. A folder that cannot be read is
 // listed itself.
 std::vector<std::filesystem::path> files_below(const std::filesystem::path& folder);

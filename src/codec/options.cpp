@@ -2,6 +2,7 @@
 
 #include <fstream>
 
+#include "base/read_files.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/data_format.hpp"
 #include "model/body_text.hpp"
@@ -134,6 +135,7 @@ Result<std::string> read_schema(const Result<fs::path>& path) {
   const auto failure = [&](const std::string& why) {
     return Error(ErrorKind::config, "cannot read the schema '" + path->string() + "': " + why);
   };
+  ReadFiles::note(*path);
   std::error_code error;
   const uintmax_t size = fs::file_size(*path, error);
   if (error) return failure(error.message());

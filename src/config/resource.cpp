@@ -4,6 +4,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/read_files.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -50,6 +51,7 @@ std::optional<std::string> read_resource(std::string text, const Location& where
                 "a file: is looked for where the program was started, a classpath: beside the "
                 "route file",
                 LoadCause::absent);
+  ReadFiles::note(path);
   std::error_code error;
   if (fs::file_size(path, error) > kBytesMax || error)
     return fail("has more than 1 MiB", "an expression is a short text");

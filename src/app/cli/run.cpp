@@ -4,9 +4,9 @@
 #include <CLI/CLI.hpp>
 #include <atomic>
 #include <csignal>
-#include <filesystem>
 
 #include "app/cli/common.hpp"
+#include "app/cli/reloading.hpp"
 #include "base/at_exit.hpp"
 #include "net/http/server/server.hpp"
 #include "observe/listening.hpp"
@@ -17,8 +17,6 @@
 namespace drom::cli {
 namespace {
 
-namespace fs = std::filesystem;
-
 struct RunOptions {
   FileOptions files;
   int64_t shutdown_timeout_s = 30;
@@ -28,33 +26,6 @@ struct RunOptions {
   std::string fail_once;
   std::string management_host;
   int management_port = -1;  // none
-};
-
-// Notices that a route file was saved. Compares names, sizes and times of change; editors that
-// replace the file are seen as well.
-class Watch {
- public:
-  explicit Watch(std::vector<std::string> names) : names_(std::move(names)), seen_(look()) {}
-  bool changed() {
-    std::vector<Stamp> now = look();
-    const bool different = now != seen_;
-    seen_ = std::move(now);
-    return different;
-  }
-
- private:
-  using Stamp = std::tuple<fs::path, fs::file_time_type, uintmax_t>;
-  std::vector<Stamp> look() const {
-    std::vector<Stamp> out;
-    std::error_code ec;
-    for (const std::string& name : names_)
-      for (const fs::path& file :
-           fs::is_directory(name, ec) ? files_below(name) : std::vector<fs::path>{name})
-        out.emplace_back(file, fs::last_write_time(file, ec), fs::file_size(file, ec));
-    return out;
-  }
-  std::vector<std::string> names_;
-  std::vector<Stamp> seen_;
 };
 
 EngineOptions engine_options(const RunOptions& options) {
@@ -110,7 +81,20 @@ int run(const RunOptions& options) {
   const bool obeys_sigpipe = std::signal(SIGPIPE, SIG_IGN) != SIG_IGN;
   const FileOptions files = file_options(options);
   int exit_code = kOk;
-  std::unique_ptr<App> app = load_files(files, engine_options(options), exit_code);
+  SavedFiles saved(options.files.files);
+  const auto load = [&] {
+    std::unique_ptr<App> out;
+    const auto read = [&] {
+      out = load_files(files, engine_options(options), exit_code);
+      return out != nullptr;
+    };
+    if (options.dev)
+      saved.note_load(read);
+    else
+      read();
+    return out;
+  };
+  std::unique_ptr<App> app = load();
   if (!app) return exit_code;
   if (!options.fail_once.empty() && outbox::FailOnce::of(app->registry()).relays == 0) {
     std::fputs("drom: --fail-once outbox.sent needs a relay, but no route reads an outbox\n",
@@ -124,17 +108,17 @@ int run(const RunOptions& options) {
   if (!options.dev) return serve_app(*app, obeys_sigpipe);
 
   // --dev: a valid saved file replaces the routes; an invalid one is only reported.
-  Watch watch(options.files.files);
+  const StopSignal stop;
   while (true) {
     std::unique_ptr<App> next;
     const int ended = serve_app(*app, obeys_sigpipe, [&] {
-      if (!watch.changed()) return false;
-      int ignored = kOk;
-      next = load_files(files, engine_options(options), ignored);
+      if (stop.came()) return true;
+      if (!saved.changed()) return false;
+      next = load();
       if (!next) app->engine().log().warn("drom", "the saved files are wrong; the old routes stay");
       return next != nullptr;
     });
-    if (!next) return ended;
+    if (!next || stop.came()) return ended;
     next->engine().log().info("drom", "routes reloaded");
     app = std::move(next);
   }
@@ -146,8 +130,9 @@ void add_run(CLI::App& app, int& exit_code) {
   auto* verb = app.add_subcommand("run", "Runs route files until SIGINT or SIGTERM");
   auto options = std::make_shared<RunOptions>();
   add_file_options(*verb, options->files, true);
-  verb->add_flag("--dev", options->dev,
-                 "Reloads when a file is saved; a wrong file changes nothing");
+  verb->add_flag(
+      "--dev", options->dev,
+      "Reloads when a route file, or a file that it reads at load, is saved; a wrong file changes nothing");
   add_threads_option(
       *verb, options->threads,
       "Runs each route on up to so many threads, where that changes no result; auto is one for each core");

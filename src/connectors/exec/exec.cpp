@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/read_files.hpp"
 #include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "connectors/exec/child.hpp"
@@ -230,6 +231,12 @@ Result<std::unique_ptr<Endpoint>> make_exec(const Config& config, BuildContext& 
     if (workers > 0 && config.given(name))
       return Error(ErrorKind::config, std::string(name) + " does not apply to workers",
                    "leave it out");
+  // A worker reads its program once: the executable, or the script that is its first argument.
+  for (size_t i = 0; workers > 0 && i < options.command.arguments.size(); ++i) {
+    const std::string& word = options.command.arguments[i];
+    ReadFiles::note(std::filesystem::path(options.command.folder) / word);
+    if (i > 0 && !word.starts_with('-')) break;
+  }
   const std::string uri = "exec:" + config.text("executable");
   if (const exec::Command& command = options.command; workers > 0)
     add_check(context, {.server = separated(command.arguments, "\n") + command.folder +

@@ -8,6 +8,7 @@
 #include <mutex>
 
 #include "base/c_locale.hpp"
+#include "base/read_files.hpp"
 #include "codec/xml/document.hpp"
 
 namespace drom {
@@ -32,6 +33,7 @@ xmlParserInput* load_local_file(const char* url, const char*, xmlParserCtxt* par
   // The library retries a name with its escapes decoded.
   const std::string_view head = name.substr(0, name.find('/'));
   const bool local = head == "file:" || head.find_first_of(":%") == std::string_view::npos;
+  if (local) ReadFiles::note(name.substr(head == "file:" ? head.size() : 0));
   return local && url ? xmlNewInputFromFile(parser, url) : nullptr;
 }
 

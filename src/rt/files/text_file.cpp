@@ -3,9 +3,12 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/read_files.hpp"
+
 namespace drom::file {
 
 std::optional<std::string> read_text(const std::string& path) {
+  ReadFiles::note(path);
   std::ifstream in(path, std::ios::binary);
   if (!in) return std::nullopt;
   // Folders can be opened, and only fail when they are read.
