@@ -1,5 +1,6 @@
 #include "dsl/schema.hpp"
 
+#include "config/option_value.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "dsl/schema_node.hpp"
@@ -59,29 +60,48 @@ Value endpoint_option(const ConfigSpec& spec, OptionSpec option) {
   const OptionSide side = side_of(spec, option);
   if (spec.consumes && spec.produces && (side == OptionSide::source || side == OptionSide::target))
     option.doc += " Only for a " + side_name(side) + ".";
-  Value out = schema::option(option);
+  Value out = schema::option(schema::as_parameter(option));
   if (side != OptionSide::undeclared) out.object().set("x-side", side_name(side));
   return out;
 }
 
-// For endpoints and beans. An endpoint's dotted names are not nested, because one can be a prefix
-// of another (`table` and `table.field.event.id`).
+// A dotted name can also be written as nested maps. Their insides are not checked, because one name
+// can be a prefix of another (`table` and `table.field.event.id`).
+void allow_nested(Object& options, const std::string& name) {
+  const size_t dot = name.find('.');
+  if (dot == std::string::npos) return;
+  const std::string first = name.substr(0, dot);
+  const Value map = schema::one_of_types({"object"});
+  const Value* const own = options.find(first);
+  if (!own) return options.set(first, map);
+  if (*own == map || own->as_object()->find("if")) return;
+  Object either;
+  either.set("if", map);
+  either.set("else", *own);
+  if (const Value* const doc = own->as_object()->find("description"))
+    either.set("description", *doc);
+  options.set(first, std::move(either));
+}
+
+// For endpoints and beans.
 Value endpoint_parameters(const ConfigSpec& spec) {
   Object options;
-  if (spec.consumes || spec.produces)
-    for (const OptionSpec& option : spec.options)
-      options.set(option.name, endpoint_option(spec, option));
-  else
-    options = schema::options(spec.options);
+  std::string spellings;
+  for (const OptionSpec& option : spec.options) {
+    options.set(option.name, endpoint_option(spec, option));
+    if (dashed(option.name) != option.name) spellings += '|' + dashed(option.name);
+  }
+  for (const OptionSpec& option : spec.options) allow_nested(options, option.name);
+  for (const std::string& prefix : spec.free_prefixes) allow_nested(options, prefix);
   if (spec.produces)
     options.set("resilience", endpoint_option(spec, {.name = "resilience",
                                                      .doc = "The name of a resilience policy.",
                                                      .side = OptionSide::target}));
   Object out = closed_object(std::move(options));
-  const Value any_scalar = schema::one_of_types({"string", "number", "boolean", "null"});
-  if (spec.free_parameters) out.set("additionalProperties", any_scalar);
+  if (spec.free_parameters) out.set("additionalProperties", true);
   Object patterns;
-  for (const std::string& prefix : spec.free_prefixes) patterns.set("^" + prefix, any_scalar);
+  for (const std::string& prefix : spec.free_prefixes) patterns.set("^" + prefix, true);
+  if (!spellings.empty()) patterns.set("^(" + spellings.substr(1) + ")$", reference("list"));
   if (!patterns.empty()) out.set("patternProperties", std::move(patterns));
   out.set("type", List{Value("object"), Value("null")});
   out.set("title", spec.title);
@@ -94,7 +114,13 @@ Value error_handler(Definitions& definitions) {
   for (const ConfigSpec& spec :
        {dead_letter_channel_spec(), default_error_handler_spec(), no_error_handler_spec()})
     properties.set(spec.name, definitions.set(spec.name, definitions.node(spec)));
-  return single(std::move(properties));
+  List one;
+  for (const auto& [name, handler] : properties)
+    one.emplace_back(Object()).object().set("required", List{Value(name)});
+  properties.set("id", reference("text"));
+  Object out = closed_object(std::move(properties));
+  out.set("oneOf", std::move(one));
+  return out;
 }
 
 // `node` with more properties than its spec names.
@@ -108,10 +134,23 @@ Value with_property(Value node, const std::string& name, Value value, bool requi
   return node;
 }
 
+// Other names than ours are those of Java classes.
+Value bean_type(const Registry& registry) {
+  const std::vector<std::string> types = registry.bean_types();
+  Object known;
+  known.set("enum", List(types.begin(), types.end()));
+  Object foreign;
+  foreign.set("type", "string");
+  foreign.set("pattern", "^(?!drom\\.)");
+  Object out;
+  out.set("anyOf", List{Value(std::move(known)), Value(std::move(foreign))});
+  return out;
+}
+
 Value bean(const Registry& registry, Definitions& definitions) {
   Object properties;
-  properties.set("name", schema::one_of_types({"string"}));
-  properties.set("type", schema::one_of_types({"string"}));
+  properties.set("name", reference("text"));
+  properties.set("type", bean_type(registry));
   properties.set("constructors", schema::one_of_types({"object"}));
   properties.set("properties", schema::one_of_types({"object", "null"}));
   Object out = closed_object(std::move(properties));
@@ -216,7 +255,9 @@ std::string route_file_schema(const Registry& registry) {
   Object out;
   out.set("$schema", "https://json-schema.org/draft/2020-12/schema");
   out.set("title", "Dromedary route file");
-  out.set("type", "array");
+  // A map is a Kamelet, a Pipe or another resource of Kubernetes, which is not checked.
+  out.set("type", List{Value("array"), Value("object")});
+  out.set("required", List{Value("kind")});
   out.set("items", reference("item"));
   out.set("$defs", definitions.take());
   return lines_of(out, "\n") + "\n";

@@ -1,5 +1,8 @@
 #include "dsl/schema_node.hpp"
 
+#include <cctype>
+
+#include "base/letter_case.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/route_specs.hpp"
 
@@ -26,46 +29,83 @@ Object any_of(List choices) {
   return out;
 }
 
-Value placeholder() {
-  Object out;
-  out.set("type", "string");
-  out.set("pattern", kPlaceholder);
+// "[rR]ead..." for a value that the load reads in any case, and with any separator between its words.
+std::string any_spelling(std::string_view value) {
+  std::string out;
+  unsigned char before = '-';
+  for (const char c : value) {
+    const auto letter = static_cast<unsigned char>(c);
+    const bool separates = c == '-' || c == '_';
+    if (separates || (std::isupper(letter) != 0 && std::islower(before) != 0)) out += "[-_]?";
+    if (std::isalpha(letter) != 0)
+      out += {'[', static_cast<char>(std::tolower(letter)), capital_letter(c), ']'};
+    else if (!separates)
+      out += {'[', c, ']'};
+    before = letter;
+  }
   return out;
 }
 
-Object flag_schema() {
-  Object flag;
-  flag.set("enum", List{Value(true), Value(false), Value("true"), Value("false")});
-  return any_of({Value(std::move(flag)), placeholder()});
+// Editors offer the values of `enum`. YAML reads some of them as numbers or Booleans.
+Object choice_of(const std::vector<std::string>& values) {
+  List listed;
+  std::string spellings;
+  for (const std::string& value : values) {
+    const Result<Value> typed = parse_json(value);
+    listed.push_back(typed && (typed->is_bool() || typed->is_int()) ? *typed : Value(value));
+    spellings += (spellings.empty() ? "" : "|") + any_spelling(value);
+  }
+  Object choice;
+  choice.set("enum", std::move(listed));
+  Object other = types({"string", "null"});
+  other.set("pattern", "^(" + spellings + ")$|" + kPlaceholder);
+  return any_of({Value(std::move(choice)), Value(std::move(other))});
 }
 
 Object list_schema() {
   Object list = types({"array"});
   list.set("items", reference("text"));
-  return any_of({Value(std::move(list)), one_of_types({"string"})});
+  return any_of({Value(std::move(list)), reference("text")});
 }
 
+// The load reads each scalar as a text, and an empty one as no value.
 Object value_schema(const OptionSpec& spec) {
   switch (spec.type) {
-    case OptionType::integer: return types({"integer", "string"});
-    case OptionType::number: return types({"number", "string"});
-    case OptionType::boolean: return *reference("flag").as_object();
+    case OptionType::integer:
     case OptionType::duration:
-    case OptionType::size: return types({"integer", "string"});
-    case OptionType::enumeration: {
-      List values;
-      for (const std::string& value : spec.values) values.emplace_back(value);
-      Object choice;
-      choice.set("enum", std::move(values));
-      return any_of({Value(std::move(choice)), placeholder()});
-    }
+    case OptionType::size: return types({"integer", "string", "null"});
+    case OptionType::number: return types({"number", "string", "null"});
+    case OptionType::boolean: return *reference("flag").as_object();
+    case OptionType::enumeration: return choice_of(spec.values);
     case OptionType::list: return *reference("list").as_object();
     case OptionType::expression: return *reference("expression").as_object();
-    case OptionType::predicate: return any_of({reference("expression"), one_of_types({"boolean"})});
-    case OptionType::reference: return types({"string"});
-    case OptionType::text: return *reference("text").as_object();
+    case OptionType::predicate: {
+      Object flag;
+      flag.set("enum", List{Value(true), Value(false), Value("true"), Value("false")});
+      return any_of({reference("expression"), Value(std::move(flag))});
+    }
+    case OptionType::reference:
+    case OptionType::text: break;
   }
-  return types({"string"});
+  return *reference("text").as_object();
+}
+
+// Keys that a map of the load can have without an effect.
+void add_remarks(Object& properties) {
+  for (const char* const name : {"id", "description", "note"})
+    properties.set(name, reference("text"));
+}
+
+// With the other names of `simple`, but without those that are the names of options.
+std::vector<std::string> add_languages(Object& properties, const Languages& languages) {
+  std::vector<std::string> out = languages.names();
+  for (const std::string& name : out) properties.set(name, reference("language." + name));
+  for (const char* const name : {"csimple", "file", "language"}) {
+    if (properties.find(name)) continue;
+    out.emplace_back(name);
+    properties.set(name, reference(languages.has(name) ? "language.simple" : "namedLanguage"));
+  }
+  return out;
 }
 
 void add_limits(Object& out, const OptionSpec& spec) {
@@ -80,7 +120,13 @@ void add_limits(Object& out, const OptionSpec& spec) {
 Object& nested(Object& properties, std::string_view path) {
   const size_t dot = path.find('.');
   const std::string name(path.substr(0, dot));
-  if (!properties.find(name)) properties.set(name, closed_object({}));
+  if (!properties.find(name)) {
+    Object own;
+    own.set("id", reference("text"));
+    Object map = closed_object(std::move(own));
+    map.set("type", List{Value("object"), Value("null")});
+    properties.set(name, std::move(map));
+  }
   Object& inner = properties.find(name)->object().find("properties")->object();
   return dot == std::string_view::npos ? inner : nested(inner, path.substr(dot + 1));
 }
@@ -90,7 +136,8 @@ void add_option(Object& properties, const OptionSpec& spec) {
   if (dot == std::string::npos) {
     properties.set(spec.name, option(spec));
   } else {
-    nested(properties, spec.name.substr(0, dot)).set(spec.name.substr(dot + 1), option(spec));
+    nested(properties, spec.name.substr(0, dot))
+        .set(spec.name.substr(dot + 1), option(as_parameter(spec)));
   }
 }
 
@@ -105,16 +152,16 @@ Value requiring(const std::string& name) {
 }
 
 // A required expression can be written inline, under its language's name.
-Value inline_choice(const ConfigSpec& spec, const Languages& languages) {
+Value inline_choice(const ConfigSpec& spec, const std::vector<std::string>& languages) {
   List choices{requiring(spec.inline_expression)};
-  for (const std::string& language : languages.names()) choices.push_back(requiring(language));
+  for (const std::string& language : languages) choices.push_back(requiring(language));
   return choices;
 }
 
 // `simple: text` or `simple: {expression: text, ...}`. The value of `json:` is the document.
 Value language_schema(const ConfigSpec& spec) {
-  if (spec.name == "json") return types({"object", "array", "string"});
-  const Value text = types({"string", "number", "boolean"});
+  if (spec.name == "json") return types({"object", "array", "string", "number", "boolean", "null"});
+  const Value text = reference("text");
   Object properties = options(spec.options);
   for (const OptionSpec& option : spec.options)
     if (option.type == OptionType::list)
@@ -125,8 +172,8 @@ Value language_schema(const ConfigSpec& spec) {
     with_text.push_back(requiring(spec.scalar));
   }
   properties.set("expression", text);
-  properties.set("trim", types({"boolean"}));
-  properties.set("id", types({"string"}));
+  properties.set("trim", reference("flag"));
+  add_remarks(properties);
   Object map = closed_object(std::move(properties));
   map.set("oneOf", std::move(with_text));
   Object out = any_of({text, Value(std::move(map))});
@@ -134,23 +181,25 @@ Value language_schema(const ConfigSpec& spec) {
   return out;
 }
 
-Value expression(const Languages& languages) {
-  Object properties;
-  for (const std::string& language : languages.names())
-    properties.set(language, reference("language." + language));
-  properties.set("expression", reference("expression"));
-  Object named = types({"object"});
+Value named_language() {
+  Object out = types({"object"});
   Object parts;
   parts.set("language", one_of_types({"string"}));
-  parts.set("expression", one_of_types({"string", "number", "boolean"}));
-  named.set("properties", std::move(parts));
-  named.set("required", List{Value("language"), Value("expression")});
-  properties.set("language", std::move(named));
-  Object out = types({"object"});
-  out.set("properties", std::move(properties));
-  out.set("minProperties", 1);
-  out.set("maxProperties", 1);
-  out.set("additionalProperties", false);
+  parts.set("expression", reference("text"));
+  out.set("properties", std::move(parts));
+  out.set("required", List{Value("language"), Value("expression")});
+  return out;
+}
+
+Value expression(const Languages& languages) {
+  Object properties;
+  List one{requiring("expression")};
+  for (const std::string& name : add_languages(properties, languages))
+    one.push_back(requiring(name));
+  properties.set("expression", reference("expression"));
+  add_remarks(properties);
+  Object out = closed_object(std::move(properties));
+  out.set("oneOf", std::move(one));
   return out;
 }
 
@@ -181,6 +230,12 @@ Value option(const OptionSpec& spec) {
   return out;
 }
 
+OptionSpec as_parameter(OptionSpec spec) {
+  if (spec.type == OptionType::expression || spec.type == OptionType::predicate)
+    spec.type = OptionType::text;
+  return spec;
+}
+
 Object options(const std::vector<OptionSpec>& specs) {
   Object out;
   for (const OptionSpec& spec : specs) add_option(out, spec);
@@ -195,8 +250,9 @@ Object closed_object(Object properties) {
 }
 
 Definitions::Definitions(const Languages& languages) : languages_(languages) {
-  set("text", types({"string", "number", "boolean"}));
-  set("flag", flag_schema());
+  set("text", types({"string", "number", "boolean", "null"}));
+  set("flag", choice_of({"true", "false"}));
+  set("namedLanguage", named_language());
   set("list", list_schema());
   set("expression", expression(languages));
   for (const std::string& name : languages.names())
@@ -221,6 +277,12 @@ Value Definitions::shared(const std::string& name, Value schema) {
 
 Value Definitions::clause_schema(const ConfigSpec& clause) {
   Value one = shared("clause." + clause.name, node(clause));
+  // `when:` can stand once more inside each `when`.
+  Object wrapped;
+  wrapped.set(clause.name, one);
+  Object wrapper = closed_object(std::move(wrapped));
+  wrapper.set("minProperties", 1);
+  one = shared("part." + clause.name, any_of({one, Value(std::move(wrapper))}));
   if (!clause.repeat) return one;
   Object list;
   list.set("type", "array");
@@ -234,9 +296,8 @@ Object Definitions::object_form(const ConfigSpec& spec) {
   List required;
   for (const OptionSpec& option : spec.options)
     if (option.required && !is_inline(spec, option)) required.emplace_back(option.name);
-  if (!spec.inline_expression.empty())
-    for (const std::string& language : languages_.names())
-      properties.set(language, reference("language." + language));
+  std::vector<std::string> languages;
+  if (!spec.inline_expression.empty()) languages = add_languages(properties, languages_);
   for (const ConfigSpec& clause : spec.clauses) properties.set(clause.name, clause_schema(clause));
   if (spec.parameters) properties.set("parameters", one_of_types({"object", "null"}));
   if (spec.steps != StepsRule::none) properties.set("steps", reference("steps"));
@@ -248,7 +309,7 @@ Object Definitions::object_form(const ConfigSpec& spec) {
   if (!required.empty()) out.set("required", std::move(required));
   for (const OptionSpec& option : spec.options)
     if (option.required && is_inline(spec, option))
-      out.set("anyOf", inline_choice(spec, languages_));
+      out.set("anyOf", inline_choice(spec, languages));
   out.set("additionalProperties", false);
   if (spec.parameters) out.set("allOf", List{reference("endpoint")});
   return out;

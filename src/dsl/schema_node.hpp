@@ -14,6 +14,8 @@ namespace drom::schema {
 Value reference(const std::string& name);
 Value one_of_types(const std::vector<std::string>& types);
 Value option(const OptionSpec& spec);
+// Among the parameters of an endpoint and the properties of a bean, an expression is a text.
+OptionSpec as_parameter(OptionSpec spec);
 // Properties of options, with dotted names nested.
 Object options(const std::vector<OptionSpec>& specs);
 // An object that has no other properties than these.

@@ -73,7 +73,7 @@ TEST_F(RouteFileSchema, RefersOnlyToWhatItDefines) {
 TEST_F(RouteFileSchema, DefinesEachClauseOnceAndStaysSmall) {
   EXPECT_TRUE(find({"$defs", "clause.json"}));
   EXPECT_FALSE(find({"$defs", "clause.json.2"}));
-  EXPECT_LT(text.size(), 800'000U);
+  EXPECT_LT(text.size(), 900'000U);
 }
 
 TEST_F(RouteFileSchema, HasOnExceptionOnlyAmongTheStepsOfARoute) {
