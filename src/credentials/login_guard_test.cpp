@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "credentials/login_record.hpp"
+#include "support/dice.hpp"
 #include "support/harness.hpp"
 
 namespace drom::credentials {
@@ -103,26 +104,63 @@ TEST_F(GuardedLogin, AnOperatorGetsOneAttempt) {
   EXPECT_FALSE(refuse());
 }
 
-TEST_F(GuardedLogin, ARefusedObjectDoesNotHoldBackTheOthers) {
-  const auto of = [](const char* path) { return LoginRequest{"", "", "", path}; };
-  EXPECT_TRUE(refuse(of("/admin")));
-  EXPECT_FALSE(refuse(of("/admin")));
-  EXPECT_TRUE(accept(of("/orders")));
-  for (int i = 0; i < 10; ++i)
-    EXPECT_TRUE(refuse(of("/admin"))) << "the password is known to be right";
-  for (const char* path : {"/1", "/2", "/3"}) EXPECT_TRUE(refuse(of(path)));
-  EXPECT_FALSE(accept(of("/orders")));
+LoginRequest request_for(const std::string& object) { return {"", "", "", object}; }
+
+TEST_F(GuardedLogin, AnUnknownPasswordIsTriedWithAFewRequestsInEachPause) {
+  for (const char* path : {"/1", "/2", "/3"}) {
+    EXPECT_TRUE(refuse(request_for(path)));
+    EXPECT_FALSE(refuse(request_for(path)));
+  }
+  EXPECT_FALSE(accept(request_for("/orders")));
   clock->advance(3s);
-  EXPECT_TRUE(refuse(of("/1")));
-  EXPECT_FALSE(refuse(of("/2")));
-  EXPECT_TRUE(accept(of("/orders"))) << "though a refused object has taken the attempt";
+  EXPECT_TRUE(refuse(request_for("/1")));
+  EXPECT_FALSE(refuse(request_for("/2")));
+  EXPECT_TRUE(accept(request_for("/orders"))) << "though a refused request has taken the attempt";
 }
 
-TEST_F(GuardedLogin, AnObjectThatWasAcceptedShowsAtOnceThatThePasswordHasChanged) {
-  const LoginRequest orders{"", "", "", "/orders"};
+TEST_F(GuardedLogin, ARequestThatIsRefusedTwiceShowsThatThePasswordHasChanged) {
+  const LoginRequest orders = request_for("/orders");
   EXPECT_TRUE(accept(orders));
   EXPECT_TRUE(refuse(orders));
+  EXPECT_TRUE(accept(orders));
+  EXPECT_TRUE(refuse(orders));
+  EXPECT_TRUE(refuse(orders));
   EXPECT_FALSE(refuse(orders));
+}
+
+TEST_F(GuardedLogin, AChangedPasswordIsSentWithTwelveRequestsAtMost) {
+  accept(request_for("first"));
+  int sent = 0;
+  for (int i = 0; i < 100; ++i) sent += refuse(request_for(std::to_string(i))) ? 1 : 0;
+  EXPECT_EQ(sent, 12);
+}
+
+// Runs of bad requests, each of which can be redelivered, stand between the good ones.
+TEST_F(GuardedLogin, RequestsThatAreRefusedForThemselvesHoldNoGoodOneBack) {
+  Dice dice{1};
+  int name = 0;
+  for (int round = 0; round < 2000; ++round) {
+    for (int64_t bad = dice.between(0, round == 0 ? 2 : 10); bad > 0; --bad) {
+      const LoginRequest request = request_for(std::to_string(++name));
+      for (int64_t attempts = dice.between(1, 4); attempts > 0; --attempts) refuse(request);
+      clock->advance(milliseconds(dice.between(0, 200)));
+    }
+    ASSERT_TRUE(accept(request_for(std::to_string(++name)))) << "round " << round;
+  }
+}
+
+TEST(LoginRecord, ARequestWaitsForTheVerdictsThatCanEndThePause) {
+  using enum LoginRecord::Answer;
+  LoginRecord record;
+  const SteadyTime now = SteadyTime() + 1h;
+  const std::vector<milliseconds> pauses{3s};
+  EXPECT_EQ(record.ask("bad", 4s, now), lead);
+  EXPECT_TRUE(record.refused("bad", true, pauses, now));
+  EXPECT_EQ(record.ask("1", 4s, now), go);
+  EXPECT_EQ(record.ask("2", 4s, now), go);
+  EXPECT_EQ(record.ask("3", 4s, now), wait);
+  record.accepted("1", now);
+  EXPECT_EQ(record.ask("3", 4s, now), go);
 }
 
 TEST(LoginRecord, OneConnectionGoesFirstAndTheOthersWaitForALimitedTime) {

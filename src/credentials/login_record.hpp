@@ -9,9 +9,10 @@
 
 namespace drom::credentials {
 
-// A login is for a whole connection, or with an `object`, part of a request for that object. Such a
-// refusal can be about the object alone, so a few other objects are still tried during a pause. Once
-// the secret is known to be right, it takes many objects or an accepted one to begin a pause.
+// A login is for a whole connection, or with an `object`, part of the request of that name. Such a
+// refusal can be about the request alone. So a pause holds back the refused requests, and the others
+// only when a few of them have been refused too. Once the secret is known to be right, a single
+// refusal begins no pause, and many others are tried.
 class LoginRecord {
  public:
   enum class Answer : uint8_t {
@@ -38,6 +39,7 @@ class LoginRecord {
   milliseconds pause_left(SteadyTime now) const;
 
  private:
+  Answer decide(const std::string& object, milliseconds wait_max, SteadyTime now);
   void trust(const std::string& object, SteadyTime now);
 
   int64_t refusals_ = 0;  // since the last accepted login
@@ -48,8 +50,9 @@ class LoginRecord {
   SteadyTime trusted_until_{};
   std::set<std::string> refused_objects_;
   int other_objects_left_ = 0;
-  std::set<std::string> accepted_objects_;
-  int excused_ = 0;  // refusals in a row of objects that were never accepted
+  int64_t under_way_ = 0;   // attempts without a verdict
+  bool was_right_ = false;  // for a request, and no pause has begun since
+  bool excused_ = false;    // the last verdict was a refusal that began no pause
 };
 
 }  // namespace drom::credentials

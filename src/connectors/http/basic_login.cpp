@@ -8,17 +8,24 @@ namespace {
 // Other requests fail with this error, so it has nothing of the answer's body.
 Error refused_password(const std::string& server) {
   Error out(ErrorKind::denied, server + " has answered 401 Unauthorized",
-            "check authUsername and authPassword");
+            "check authUsername and authPassword; if the server answers 401 for other reasons, set "
+            "drom.loginPauses=off");
   out.type = "org.apache.camel.http.base.HttpOperationFailedException";
   out.status = 401;
   return out;
+}
+
+// What a server refuses can stand in the path, a header or the body.
+std::string name_of_request(const WireRequest& request) {
+  const std::hash<std::string_view> hash;
+  return std::to_string(hash(request.head)) + ' ' + std::to_string(hash(request.body.raw()));
 }
 
 async<Result<Response>> send_password(HttpClient& client, const ProducerOptions& options,
                                       const Outgoing& out, const credentials::Credential& who,
                                       const WireRequest& request, milliseconds limit) {
   credentials::LoginRequest login{out.client->target.place(), who.user, who.secret,
-                                  out.method + " " + out.path};
+                                  name_of_request(request)};
   login.wait_max = std::min(login.wait_max, limit / 2);
   const SteadyTime asked = client.clock().steady();
   Result<credentials::LoginAttempt> attempt = co_await options.login.guard().begin(login);
