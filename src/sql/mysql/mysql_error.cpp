@@ -42,7 +42,8 @@ Meaning mysql_table_meaning(unsigned code, std::string_view message, bool mariad
   return {ErrorKind::rejected, ""};
 }
 
-Meaning mysql_meaning(unsigned code, std::string_view message, bool mariadb) {
+Meaning mysql_meaning(unsigned code, std::string_view state, std::string_view message,
+                      bool mariadb) {
   if (mariadb && code == 4139) code = 1114;  // a full index
   if (mariadb && code == 4150) code = 4151;  // blocked after wrong passwords
   switch (code) {
@@ -112,6 +113,8 @@ Meaning mysql_meaning(unsigned code, std::string_view message, bool mariadb) {
     default: break;
   }
   if (ends_session(code)) return {ErrorKind::not_connected, ""};
+  // An application's SIGNAL can have any number. The server itself has no state of this class.
+  if (state.starts_with("45") && code != 1054 && code != 1146) return {ErrorKind::rejected, ""};
   return mysql_table_meaning(code, message, mariadb);
 }
 
@@ -203,7 +206,7 @@ Error mysql_error(unsigned code, std::string_view sqlstate, std::string_view mes
           ? Meaning{ErrorKind::rejected,
                     "the client library cannot read a column of the result; for a VECTOR (242) "
                     "select VECTOR_TO_STRING(column)"}
-          : mysql_meaning(code, message, server == "MariaDB");
+          : mysql_meaning(code, sqlstate, message, server == "MariaDB");
   Error error(meaning.kind,
               std::string(server) + ": " +
                   (tells_value(code) ? without_value(message) : std::string(message)),

@@ -28,7 +28,21 @@ Meaning pg_table_meaning(std::string_view state, std::string_view function) {
   return {ErrorKind::rejected, ""};
 }
 
+// The server's functions by which PL/pgSQL and PL/Python raise an error with a state of their choice.
+bool is_raised_by_application(std::string_view function) {
+  return function == "exec_stmt_raise" || function == "PLy_elog_impl";
+}
+
+// An application borrows any state for its refusals. These few ask for another attempt or an operator.
+bool asks_for_more_than_refusal(std::string_view state) {
+  return (is_one_of(state.substr(0, 2), "08 28 40 53 58") && state != "08P01") ||
+         is_one_of(state,
+                   "57P01 57P02 57P03 57P05 57014 55P03 25006 42501 3D000 42P01 42703 3F000");
+}
+
 Meaning pg_meaning(std::string_view state, std::string_view function) {
+  if (is_raised_by_application(function) && !asks_for_more_than_refusal(state))
+    return {ErrorKind::rejected, ""};
   const std::string_view type = state.substr(0, 2);
   if (ends_session(state)) return {ErrorKind::not_connected, "the server is stopping or starting"};
   if (state == "53300")
