@@ -1,4 +1,5 @@
 """Policies that hide rows of stores, and what else `drom doctor` tells a user with few rights. Arguments: the program `drom`, and tests."""
+import random
 import re
 import sys
 import unittest
@@ -58,6 +59,43 @@ class RowSecurity(Limited):
             self.cluster.sql("SET client_min_messages = error; DROP POLICY IF EXISTS a ON outbox_x; DROP POLICY IF EXISTS b ON outbox_x;"
                              + change)
             self.assertEqual(FINDING in self.doctor(RELAY, *login), hides, change)
+
+    def test_a_rule_hides_nothing_if_one_of_its_conditions_holds_without_a_row(self):
+        """The rules are generated, and the rows that the user gets show whether the verdict is safe."""
+        login, me, dice = self.granted(RELAY), self.user, random.Random(1)
+        self.cluster.sql(f"GRANT pg_monitor TO {me}; INSERT INTO outbox_x (key, type) VALUES ('a', 't'), ('b', NULL), (NULL, 'u')")
+        self.secure("outbox_x")
+        true = [f"current_user = '{me}'", "pg_has_role('pg_monitor', 'MEMBER')", "'(' <> ') OR ('", "(SELECT 1) IN (1, 2)"]
+        others = ["current_user = 'other'", "current_setting('app.role', true) = 'admin'", "key = 'a'", "type IS NULL",
+                  "key = 'x'' OR true OR ''y'", "CASE WHEN false OR true OR false THEN key = 'a' END", "(key = 'a' AND (false OR true OR false))",
+                  "EXISTS (SELECT WHERE outbox_x.key = 'a')", "ARRAY[false OR true OR false] = ARRAY[key = 'a']"]
+        for number in range(16):
+            terms = dice.sample(others, 2) + dice.sample(true, number % 2)
+            dice.shuffle(terms)
+            rule = " OR ".join(terms)
+            self.cluster.sql("SET client_min_messages = error; DROP POLICY IF EXISTS a ON outbox_x;"
+                             f"CREATE POLICY a ON outbox_x USING ({rule})")
+            hides = self.cluster.sql(f"SET ROLE {me}; SELECT count(*) FROM outbox_x")[-1] != ["3"]
+            self.assertEqual((FINDING in self.doctor(RELAY, *login), hides), (number % 2 == 0,) * 2, rule)
+
+    def test_a_log_is_read_under_a_policy_that_names_the_user(self):
+        routes = RELAY.replace("?maxPoll", "?mode=log&maxPoll")
+        login = self.granted(routes)
+        self.cluster.sql(f"CREATE POLICY own ON outbox_x_log USING (key = current_setting('app.key', true) OR current_user = '{self.user}')")
+        self.secure("outbox_x_log")
+        engine = self.running(routes, *login)
+        self.insert("outbox_x_log")
+        self.assertNotIn(FINDING, engine.until_match("got ").string)
+
+    def test_an_event_that_no_endpoint_of_a_visible_customer_takes_is_done(self):
+        login = self.granted(HOOKS)
+        self.cluster.sql(f"""INSERT INTO drom_hooks_endpoints (customer, id, url, secret, event_types)
+                             VALUES ('shown', 'e', 'http://127.0.0.1:9/', 'whsec_{'abcd' * 8}', 'other.*');
+                             CREATE POLICY own ON drom_hooks_endpoints USING (customer = 'shown')""")
+        self.secure("drom_hooks_endpoints")
+        self.publish("shown", "unwanted")
+        self.running(HOOKS, *login)
+        until(lambda: self.value("SELECT status FROM outbox_x") == "sent", "the event is done")
 
     def test_each_table_of_each_store_is_found(self):
         login = self.granted(ALL_STORES, *HISTORY, "-D", "schema=drom")

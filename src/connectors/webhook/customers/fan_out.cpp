@@ -58,17 +58,11 @@ class FanOut final : public Producer, public Receiver {
     for (const List& row : rows) out[row[0].raw()][sql::integer(row[1])] = &row;
   }
 
-  static bool is_served(const Event& event, ByCustomer& endpoints) {
-    return std::ranges::any_of(endpoints[event.customer], [&](const auto& one) {
-      return wants_type((*one.second)[3].raw(), event.type);
-    });
-  }
-
-  // The customers that have an event which would go to nobody.
+  // The customers of whom no endpoint is visible. A policy that shows one is taken to show all.
   static List unserved(const std::vector<Sent>& part, ByCustomer& endpoints) {
     std::set<std::string_view> customers;
     for (const Sent& one : part)
-      if (!is_served(one.event, endpoints)) customers.insert(one.event.customer);
+      if (endpoints[one.event.customer].empty()) customers.insert(one.event.customer);
     return List(customers.begin(), customers.end());
   }
 
@@ -125,7 +119,7 @@ class FanOut final : public Producer, public Receiver {
     FailedKeys keys;
     for (const Sent& one : part) {
       if (!keys.admits(*one.exchange)) continue;
-      if (*doubt && !is_served(one.event, by_customer)) keys.fail(*one.exchange, **doubt);
+      if (*doubt && by_customer[one.event.customer].empty()) keys.fail(*one.exchange, **doubt);
       for (const auto& [number, row] : by_customer[one.event.customer]) {
         if (number < 1 || number > kLineMax)
           co_return Error(
