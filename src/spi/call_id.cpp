@@ -289,7 +289,7 @@ std::string idempotency_key(const Exchange& exchange, const Scope& scope, const 
 
 std::string step_id(const Exchange& exchange, const Scope& scope) {
   const CallPlacePtr place = call_place(exchange);
-  if (!place) return {};
+  if (!place || exchange.message.headers.find(kReusableId)) return {};
   uint64_t site = call_hash(call_hash(place->path, scope.route), scope.step);
   // A repeat can have other items at the same positions, as after a query for what is left.
   if (exchange.properties.find("CamelSplitIndex") || exchange.properties.find("CamelLoopIndex"))

@@ -7,7 +7,7 @@
 namespace drom {
 
 // The same in every attempt, and different for each origin, part and step. Empty unless the route
-// was added to StepIdUsers. It changes no id of a call.
+// was added to StepIdUsers, and for a message with kReusableId. It changes no id of a call.
 std::string step_id(const Exchange& exchange, const Scope& scope);
 
 class StepIdUsers {
@@ -35,6 +35,9 @@ class StepIdUsers {
   std::set<std::string> routes_;
   RouteGraph::Bits reached_;
 };
+
+// The header of an event whose id a later event can have too, with all else equal.
+inline constexpr std::string_view kReusableId = "outbox.reusableId";
 
 // The header in which a store leaves another event id than the header eventId has. The name is stored.
 inline constexpr std::string_view kStoredEvent = "drom.eventId";

@@ -211,7 +211,7 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
         [&database = database_, channel = channel_] { database.signal(channel); });
   }
 
-  Result<sql::Command> row(const Exchange& exchange, const Scope& scope) const {
+  Result<sql::Command> row(const Exchange& exchange, const Scope& scope) {
     const EvalScope eval = scope.eval();
     Value key(exchange.key), type, event_id, delay, time_to_live, payload;
     for (auto& [expression, target] :
@@ -235,6 +235,13 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
     if (!options_.event_id && repeats_ids_)
       event_id = repeatable_id(exchange, scope, filter_, key, type,
                                body.text.is_null() ? body.bytes : body.text);
+    if (!options_.event_id && exchange.message.headers.find(kReusableId) &&
+        !std::exchange(told_of_new_ids_, true))
+      services_.log.info(
+          options_.uri,
+          "an event that is sent on gets a new id in each attempt, because a later row of its table "
+          "can have its id again; if none can, give `eventId` a value that is made of "
+          "${header[outbox.eventId]}");
     std::optional<Headers> untyped;
     if (options_.payload && exchange.message.headers.find("content-type"))
       untyped.emplace(exchange.message.headers).erase("content-type");
@@ -262,6 +269,7 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
   HeaderFilter filter_;
   std::string channel_;
   bool repeats_ids_ = false;
+  bool told_of_new_ids_ = false;
   std::string insert_;  // once open
   bool prepared_ = false;
 };

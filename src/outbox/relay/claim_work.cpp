@@ -13,6 +13,7 @@
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/trouble_name.hpp"
+#include "spi/step_ids.hpp"
 #include "sql/lease_names.hpp"
 
 namespace drom::outbox {
@@ -133,7 +134,11 @@ class ClaimWork {
     if (r_.options.other_log) return r_.options.other_log.restore(std::move(row));
     recent_.note(row, store_->serial());
     if (!r_.options.foreign) return restore_own(std::move(row));
-    return restore_foreign(shape_, r_.options.foreign->event, std::move(row));
+    const bool deletes = r_.options.sent != SentPolicy::mark || r_.options.retention.count() > 0;
+    const bool is_unique = !deletes || names_one_event(row.columns);
+    Result<Exchange> out = restore_foreign(shape_, r_.options.foreign->event, std::move(row));
+    if (out && !is_unique) out->message.headers.append(std::string(kReusableId), true);
+    return out;
   }
 
   bool leased() const { return r_.machine().lease_valid(r_.clock.steady()); }
@@ -181,8 +186,8 @@ class ClaimWork {
     Value& payload = row.columns[kColPayload];
     if (holds_documents_ && payload.is_text())
       if (Result<Value> document = parse_json(payload.raw())) payload = std::move(*document);
-    if ((payload.is_object() || payload.is_list()) && r_.options.mode == Mode::claim &&
-        !r_.options.json_as_text && !std::exchange(told_of_documents_, true))
+    payload.set_stands_for_text(r_.options.mode == Mode::claim && !r_.options.json_as_text);
+    if (payload.stands_for_text() && !std::exchange(told_of_documents_, true))
       r_.log.info(r_.options.uri,
                   "the payload column holds JSON, so the body is a document; write "
                   "jsonPayload=text for its text");

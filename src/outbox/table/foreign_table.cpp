@@ -1,6 +1,7 @@
 #include "outbox/table/foreign_table.hpp"
 
 #include <algorithm>
+#include <cctype>
 
 #include "base/text.hpp"
 #include "drom/base/json.hpp"
@@ -169,6 +170,17 @@ std::string find_traceparent(std::string_view text) {
   std::string trace(std::ranges::search(text, kForm, fits).begin(), text.end());
   trace.resize(std::min(trace.size(), kForm.size()));
   return trace;
+}
+
+bool names_one_event(const List& columns) {
+  constexpr ptrdiff_t kUuidDigits = 32;
+  const auto is_hex = [](unsigned char c) { return std::isxdigit(c) != 0; };
+  const std::string_view id = columns[kColEventId].raw();
+  if (std::ranges::count_if(id, is_hex) == kUuidDigits &&
+      std::ranges::count(id, '-') + kUuidDigits == std::ssize(id))
+    return true;
+  const WallTime* const created = columns[kColCreatedAt].as_time();
+  return created && *created != std::chrono::floor<std::chrono::seconds>(*created);
 }
 
 Result<Exchange> restore_foreign(const TableShape& shape, const EventShape& event, RelayRow row) {

@@ -58,6 +58,10 @@ Result<std::string> java_replacement(std::string_view text);
 // The first W3C traceparent in a text, or "".
 std::string find_traceparent(std::string_view text);
 
+// True if no later row can have this event id and time of creation, even after this row is deleted:
+// the id is a UUID, or the time has a fraction of a second.
+bool names_one_event(const List& columns);
+
 // The exchange of a row that was read with this (resolved) shape. Metadata besides that of our own
 // table: outbox.topic, outbox.partition, outbox.schemaVersion.
 Result<Exchange> restore_foreign(const TableShape& shape, const EventShape& event, RelayRow row);
