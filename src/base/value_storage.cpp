@@ -96,6 +96,7 @@ void Value::copy_owned(const Value& other) {
   else
     new (&decimal_) Decimal(other.decimal_);
   tag_ = other.tag_ == kLentText ? kLongText : other.tag_;
+  detail_ = other.detail_;
 }
 
 void Value::take_owned(Value& other) noexcept {

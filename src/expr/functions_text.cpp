@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/source_text.hpp"
 #include "drom/base/json.hpp"
 #include "expr/compare.hpp"
 #include "expr/functions.hpp"
@@ -239,7 +240,11 @@ Result<Operand> contains(const Call& c) {
   if (!whole) return whole.error();
   const Result<Operand> part = c.value(c.size() - 1);
   if (!part) return part.error();
-  return Operand(Value(contains_value(whole->get(), part->get(), true)));
+  const bool found = contains_value(whole->get(), part->get(), true);
+  if (found || !whole->get().stands_for_text() ||
+      !contains_value(source_text(whole->get()), part->get(), true))
+    return Operand(Value(found));
+  return c.frame().despite(text_or_document(), Operand(Value(true)));
 }
 
 // Bytes, not characters: the size of the payload.

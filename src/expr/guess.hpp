@@ -33,6 +33,8 @@ enum class Guess : uint8_t {
   no_effect,
   operator_order,
   mixed_tenants,
+  text_or_document,
+  overtaking_rows,
 };
 
 struct GuessRule {

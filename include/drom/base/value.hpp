@@ -148,6 +148,12 @@ class Value {
   uint8_t time_detail() const { return tag_ == Kind::time ? detail_ : 0; }
   const List* as_list() const;
   const Object* as_object() const;
+  // True for a document that its source has parsed without being asked, and for its copies. What
+  // needs a text takes it as its JSON text.
+  bool stands_for_text() const { return is_one_of(kTrees) && detail_ != 0; }
+  void set_stands_for_text(bool on) {
+    if (is_one_of(kTrees)) detail_ = on ? 1 : 0;
+  }
   // Mutable access; copies shared data first. Another kind raises an error of the kind data.
   List& list();
   Object& object();

@@ -1,4 +1,5 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats.
+#include "base/source_text.hpp"
 #include "eip/steps/marshal/through_variables.hpp"
 #include "eip/steps/marshal/written_rows.hpp"
 #include "model/attachment.hpp"
@@ -25,8 +26,7 @@ class Marshal final : public Processor {
       Message& message = exchange.message;
       if (message.stream) {
         message.stream = written_rows(message, *format_);
-      } else if (Result<Value> text =
-                     format_->marshal_with_headers(message.body, message.headers)) {
+      } else if (Result<Value> text = write(message)) {
         message.body = std::move(*text);
       } else {
         exchange.fail(std::move(text.error()));
@@ -38,6 +38,14 @@ class Marshal final : public Processor {
   }
 
  private:
+  Result<Value> write(Message& message) const {
+    Result<Value> out = format_->marshal_with_headers(message.body, message.headers);
+    if (out || !message.body.stands_for_text()) return out;
+    Result<Value> of_text =
+        format_->marshal_with_headers(source_text(message.body), message.headers);
+    return of_text ? of_text : out;
+  }
+
   FormatPtr format_;
 };
 
@@ -57,6 +65,7 @@ class Unmarshal final : public Processor {
         continue;
       }
       Value& body = exchange.message.body;
+      body.set_stands_for_text(false);
       if (!body.is_text() && !body.is_bytes() && !body.is_null() && !std::exchange(told_, true))
         scope.log.warn(scope.route, "unmarshal has read nothing: the body is a value already (" +
                                         std::string(to_string(body.kind())) +
