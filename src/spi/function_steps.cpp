@@ -77,7 +77,7 @@ class CoroutineProcessor final : public AsyncProcessor {
 
 }  // namespace
 
-void ProcessFunction::operator()(Exchange& exchange) const {
+void CheckedFunction::operator()(Exchange& exchange) const {
   if (!target<ProcessCoroutine>()) return Base::operator()(exchange);
   exchange.fail(
       Error(ErrorKind::bug, "a coroutine was called like a plain function, and has not run",

@@ -11,13 +11,13 @@ SLIPS = [line.split(" | ", 1) for line in Path(__file__).with_name("slips.txt").
 HEADERS = ["embedded", "proof", "connectors/mock", "dsl/saga", "spi/step_functions"]
 
 
-def compile_lines(compiler, lines):
+def compile_lines(compiler, lines, *flags):
     """As CMake's users do, with system headers: there a compiler hides the warnings inside templates."""
     source = "".join(f"#include <drom/{name}.hpp>\n" for name in HEADERS)
     source += "#include <filesystem>\nusing namespace drom;\nstruct Order {} order;\n#line 1\n"
     source += "".join(f"void slip{i}(Route& r, Exchange& e, App& app) {{ {line} }}\n" for i, line in enumerate(lines))
     return subprocess.run([compiler, "-std=c++20", "-fsyntax-only", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-isystem", f"{PREFIX}/include",
-                           "-xc++", "-"], input=source, capture_output=True, text=True, check=False)
+                           *flags, "-xc++", "-"], input=source, capture_output=True, text=True, check=False)
 
 
 class Clang(unittest.TestCase):
@@ -31,6 +31,14 @@ class Clang(unittest.TestCase):
             said = " ".join(re.findall(rf"^<stdin>:{number}:\d+: warning: (.*)", done.stderr, re.MULTILINE))
             with self.subTest(line):
                 self.assertRegex(said, words or "^$")
+
+    def test_a_macro_makes_the_names_of_functions_those_of_std_functions(self):
+        done = compile_lines(self.compiler, [
+            "std::vector<std::function<void(Exchange&)>> own(1); std::vector<ProcessFunction>& all = own; r.process(all[0]);",
+            "std::function<void(Steps&)> own; Steps::Block& block = own; r.loop(constant(1), block).process([](int n) { return n; });",
+            "std::function<void(SagaSteps&)> own; SagaSteps::Block& block = own; named_saga(r, \"a\", body(), block);",
+        ], "-DDROM_STD_FUNCTIONS")
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     def test_another_slip_does_not_compile(self):
         slips = [slip for slip in SLIPS if slip[0].startswith("error:")]

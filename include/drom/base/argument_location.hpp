@@ -31,10 +31,14 @@ struct PlacedText : std::string {
   template <std::convertible_to<std::string> T>
   PlacedText(const T& text, std::source_location at = std::source_location::current())
       : std::string(converted(text)), place{at, kPlacesArguments} {}
+  PlacedText(const char* text, std::source_location at = std::source_location::current())
+      : std::string(text), place{at, kPlacesArguments} {}
+  // The lists in braces that make a std::string.
   PlacedText() = default;
-  template <class A, class B>
-    requires std::constructible_from<std::string, A, B>
-  PlacedText(A first, B second) : std::string(first, second) {}
+  PlacedText(std::initializer_list<char> letters) : std::string(letters) {}
+  template <class... Parts>
+    requires(sizeof...(Parts) > 1 && std::constructible_from<std::string, Parts...>)
+  PlacedText(Parts... parts) : std::string(parts...) {}
 
   ArgumentLocation place;
 

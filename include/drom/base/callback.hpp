@@ -91,4 +91,14 @@ class Callback<R(Arguments...)> : public std::function<R(Arguments...)> {
 };
 // NOLINTEND(google-explicit-constructor)
 
+// The type behind a public name for a function that was a std::function up to 0.3.0. The library's
+// own declarations do not use such a name, so each source file of a program can choose.
+#ifdef DROM_STD_FUNCTIONS
+template <class Checked, class Signature>
+using PublicFunction = std::function<Signature>;
+#else
+template <class Checked, class Signature>
+using PublicFunction = Checked;
+#endif
+
 }  // namespace drom::cpp_detail

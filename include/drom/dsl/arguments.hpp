@@ -64,6 +64,7 @@ namespace cpp_detail {
 // A Boolean option. A text is read as in a route file: "false", "{{streaming}}".
 // NOLINTBEGIN(google-explicit-constructor)
 struct Switch {
+  Switch() : Switch(false) {}
   template <std::convertible_to<bool> T>
   Switch(const T& on) : text(static_cast<bool>(on) ? "true" : "false") {}
   Switch(const char* written) : text(written ? written : "false") {}

@@ -14,15 +14,16 @@ namespace drom {
 
 class SagaSteps {
  public:
-  using Block = cpp_detail::Callback<void(SagaSteps&)>;
+  using Body = cpp_detail::Callback<void(SagaSteps&)>;
+  using Block = cpp_detail::PublicFunction<Body, void(SagaSteps&)>;  // the name for programs
   explicit SagaSteps(Steps& steps) : steps_(steps) {}
 
   SagaSteps& step(const cpp_detail::PlacedText& name, const std::string& action,
                   Here here = Here::current()) {
     here = name.place.of(here);
-    return step(name, Steps::Block(), here).with("action", action);
+    return step(name, Steps::Body(), here).with("action", action);
   }
-  SagaSteps& step(const cpp_detail::PlacedText& name, const Steps::Block& action,
+  SagaSteps& step(const cpp_detail::PlacedText& name, const Steps::Body& action,
                   Here here = Here::current()) {
     here = name.place.of(here);
     next().then("sagaStep", {{"name", name}}, action, here);
@@ -57,40 +58,40 @@ class SagaSteps {
   }
 
   // Runs `body` a number of times, or while the condition holds.
-  SagaSteps& loop(const Expr& count, const Block& body, Here here = Here::current()) {
+  SagaSteps& loop(const Expr& count, const Body& body, Here here = Here::current()) {
     next().then("loop", {}, steps_of(body), here).with("expression", count);
     return *this;
   }
-  SagaSteps& loop_while(const Expr& condition, const Block& body, Here here = Here::current()) {
+  SagaSteps& loop_while(const Expr& condition, const Body& body, Here here = Here::current()) {
     return loop(condition, body, here).with("doWhile", "true");
   }
 
   // Begins a choice; else_when() and otherwise() add its further branches.
-  SagaSteps& when(const Expr& condition, const Block& body, Here here = Here::current()) {
+  SagaSteps& when(const Expr& condition, const Body& body, Here here = Here::current()) {
     choice_ = &steps_.add("choice", here);
     return else_when(condition, body, here);
   }
-  SagaSteps& else_when(const Expr& condition, const Block& body, Here here = Here::current()) {
+  SagaSteps& else_when(const Expr& condition, const Body& body, Here here = Here::current()) {
     DROM_ASSERT(choice_);
     Choice(*choice_).when(condition, steps_of(body), here);
     return *this;
   }
   // After when(), or after wait() for its timeout.
-  SagaSteps& otherwise(const Block& body, Here here = Here::current()) {
+  SagaSteps& otherwise(const Body& body, Here here = Here::current()) {
     steps_.clause("otherwise", {}, steps_of(body), here);
     return *this;
   }
   // Runs each step of `body` beside the others, and joins them. sequence() makes several steps one.
-  SagaSteps& parallel(const Block& body, Here here = Here::current()) {
+  SagaSteps& parallel(const Body& body, Here here = Here::current()) {
     next().multicast(steps_of(body), here).parallel();
     return *this;
   }
-  SagaSteps& sequence(const Block& body, Here here = Here::current()) {
+  SagaSteps& sequence(const Body& body, Here here = Here::current()) {
     next().pipeline(steps_of(body), here);
     return *this;
   }
   // Runs `body` for each item of the list, `at_once` of them at a time.
-  SagaSteps& split(const Expr& list, const Block& body, int at_once = 1,
+  SagaSteps& split(const Expr& list, const Body& body, int at_once = 1,
                    Here here = Here::current()) {
     next().split(list, steps_of(body), here);
     if (at_once != 1) steps_.parallel(at_once);
@@ -98,7 +99,7 @@ class SagaSteps {
   }
 
   // These follow wait(). With event() it ends at the first of these events.
-  SagaSteps& event(const std::string& name, const Block& body = {}, Here here = Here::current()) {
+  SagaSteps& event(const std::string& name, const Body& body = {}, Here here = Here::current()) {
     steps_.clause("event", {{"name", name}}, steps_of(body), here);
     return *this;
   }
@@ -108,7 +109,7 @@ class SagaSteps {
                     {}, here);
   }
   // With any options: {{"name", "nudge"}, {"every", "1d"}}.
-  SagaSteps& reminder(Named options, const Steps::Block& action = {}, Here here = Here::current()) {
+  SagaSteps& reminder(Named options, const Steps::Body& action = {}, Here here = Here::current()) {
     steps_.clause("reminder", options, action, here);
     return *this;
   }
@@ -133,7 +134,7 @@ class SagaSteps {
     choice_ = nullptr;
     return steps_;
   }
-  static Steps::Block steps_of(const Block& body) {
+  static Steps::Body steps_of(const Body& body) {
     return [&body](Steps& steps) {
       SagaSteps inner(steps);
       if (body) body(inner);
@@ -147,7 +148,7 @@ class SagaSteps {
 // Adds the saga to `route`. Its timeout, options, deadline and result are set on what this returns:
 // timeout(), clause("option", ...), with("deadline", expression), with("result", expression).
 inline Steps named_saga(Steps route, std::string name, const Expr& correlation,
-                        const SagaSteps::Block& body, Here here = Here::current()) {
+                        const SagaSteps::Body& body, Here here = Here::current()) {
   const auto fill = [&body](Steps& steps) {
     SagaSteps saga(steps);
     body(saga);
@@ -157,7 +158,7 @@ inline Steps named_saga(Steps route, std::string name, const Expr& correlation,
 
 // Adds an event to the saga that named_saga() has returned. Its signal ends whichever wait the saga
 // is in; `body` then runs in place of the remaining steps.
-inline Steps on_saga_event(Steps saga, const std::string& name, const SagaSteps::Block& body = {},
+inline Steps on_saga_event(Steps saga, const std::string& name, const SagaSteps::Body& body = {},
                            Here here = Here::current()) {
   SagaSteps events(saga);
   events.event(name, body, here);

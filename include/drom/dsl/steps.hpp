@@ -45,6 +45,11 @@ class Steps {
 
   Steps& to(Text uri, Named parameters = {}, Here here = Here::current());
   Steps& to(const EndpointBuilder& endpoint, Here here = Here::current());
+  // For a pointer to this member. It is a template so that a call with a literal is not ambiguous.
+  template <class = void>
+  Steps& to(std::string uri, Named parameters, Here here) {
+    return to(Text(std::move(uri), here), parameters, here);
+  }
   Steps& to_d(Text uri, Here here = Here::current());
   Steps& wire_tap(Text uri, Here here = Here::current());
   Steps& set_body(Expr expression, Here here = Here::current());
@@ -68,7 +73,7 @@ class Steps {
   Steps& unmarshal_json(Here here = Here::current());
   Steps& convert_body_to(std::string type, Here here = Here::current());
   // C++ code as a step, in the forms of spi/process_function.hpp. It must not block.
-  Steps& process(ProcessFunction function, Here here = Here::current());
+  Steps& process(CheckedFunction function, Here here = Here::current());
   // A function bound with Registry::bind_processor.
   Steps& bean(Text name, Here here = Here::current());
 
@@ -135,22 +140,22 @@ class Steps {
   Steps& script(const Expr& expression, Here here = Here::current());
   Steps& throttle(const Expr& expression, Here here = Here::current());
   Steps& poll(std::string uri, Here here = Here::current());
-  using Block = cpp_detail::Callback<void(Steps&)>;
-  Steps& aggregate(const Expr& correlation, Text strategy, const Block& body,
+  using Body = cpp_detail::Callback<void(Steps&)>;
+  using Block = cpp_detail::PublicFunction<Body, void(Steps&)>;  // the name for programs
+  Steps& aggregate(const Expr& correlation, Text strategy, const Body& body,
                    Here here = Here::current());
-  Steps& aggregate(const Expr& correlation, Merge function, const Block& body,
+  Steps& aggregate(const Expr& correlation, Merge function, const Body& body,
                    Here here = Here::current());
-  Steps& loop(const Expr& count, const Block& body, Here here = Here::current());
-  Steps& resequence(const Expr& position, const Block& body, Here here = Here::current());
-  Steps& load_balance(const Block& targets, Here here = Here::current());
-  Steps& saga(const Block& body, Here here = Here::current());
-  Steps& circuit_breaker(const Block& body, const Block& fallback = {},
-                         Here here = Here::current());
+  Steps& loop(const Expr& count, const Body& body, Here here = Here::current());
+  Steps& resequence(const Expr& position, const Body& body, Here here = Here::current());
+  Steps& load_balance(const Body& targets, Here here = Here::current());
+  Steps& saga(const Body& body, Here here = Here::current());
+  Steps& circuit_breaker(const Body& body, const Body& fallback = {}, Here here = Here::current());
   // Any registered step by its name in YAML: `then("sample", {{"samplePeriod", "1s"}})`.
-  Steps& then(std::string name, Named options = {}, const Block& body = {},
+  Steps& then(std::string name, Named options = {}, const Body& body = {},
               Here here = Here::current());
   // Adds a clause to the most recently added step: `clause("randomLoadBalancer")`.
-  Steps& clause(std::string name, Named options = {}, const Block& body = {},
+  Steps& clause(std::string name, Named options = {}, const Body& body = {},
                 Here here = Here::current());
   // A clause with an expression as its option `option`.
   Steps& clause(std::string name, Named options, std::string option, const Expr& expression,
@@ -170,7 +175,7 @@ class Steps {
   // Calls `handler` once for each event of the type that it takes, and then runs `body`, in one transaction with
   // the idempotent repository `inbox`. Events of other types pass by.
   template <cpp_detail::Typed F>
-  Steps& handle(Text inbox, F handler, const Block& body = {}, Here here = Here::current()) {
+  Steps& handle(Text inbox, F handler, const Body& body = {}, Here here = Here::current()) {
     here = inbox.place.of(here);
     return handle_event(inbox, cpp_detail::event_type<cpp_detail::InputOf<F>>(), std::move(handler),
                         body, here);
@@ -230,8 +235,8 @@ class Steps {
   friend class Try;
   Steps& send_event(const std::string& outbox, const std::string& type, bool has_key,
                     bool is_optional, Here here);
-  Steps& handle_event(const std::string& inbox, const std::string& type, ProcessFunction handler,
-                      const Block& body, Here here);
+  Steps& handle_event(const std::string& inbox, const std::string& type, CheckedFunction handler,
+                      const Body& body, Here here);
   // An error that `body` returns fails the build.
   template <class F, class Builder>
   static void fill(StepSpec& step, F& body, Builder inner) {

@@ -12,7 +12,7 @@ namespace drom {
 // timeout it runs on in the background, so `function` must own what it uses. The policy is looked up
 // at the first call; an unknown name fails the exchange with the kind config.
 ProcessCoroutine with_resilience(BuildContext& context, std::string policy,
-                                 ProcessFunction function);
+                                 CheckedFunction function);
 
 template <WaitingFunction F>
 ProcessCoroutine with_resilience(BuildContext& context, std::string policy, F function) {

@@ -54,6 +54,9 @@ struct ConsumerTraits {
   // The options that set in_flight_max and window, for `drom status`. Null: there is none.
   const char* in_flight_option = nullptr;
   const char* window_option = nullptr;
+  // Where a route waits only for statements, messages without a key run one after the other, unless
+  // in_flight_option is written.
+  bool orders_keyless = false;
 };
 
 class Consumer {

@@ -12,7 +12,7 @@
 namespace drom {
 
 // For process(). The function gets the message, but is not part of the route's transaction.
-ProcessFunction blocking(ProcessFunction function);
+CheckedFunction blocking(CheckedFunction function);
 
 namespace cpp_detail {
 async<> await_worker(const std::function<void()>& work);

@@ -154,19 +154,19 @@ std::function<void(Exchange&)> adapt(F function) {
 }  // namespace cpp_detail
 
 // NOLINTBEGIN(google-explicit-constructor)
-class ProcessFunction : public std::function<void(Exchange&)> {
+class CheckedFunction : public std::function<void(Exchange&)> {
   using Base = std::function<void(Exchange&)>;
 
  public:
-  ProcessFunction() = default;
-  ProcessFunction(std::nullptr_t) {}
-  // A std::function wraps the ProcessFunction that it was made of.
-  ProcessFunction(Base plain)
-      : Base(std::move(plain.target<ProcessFunction>() ? *plain.target<ProcessFunction>()
+  CheckedFunction() = default;
+  CheckedFunction(std::nullptr_t) {}
+  // A std::function wraps the CheckedFunction that it was made of.
+  CheckedFunction(Base plain)
+      : Base(std::move(plain.target<CheckedFunction>() ? *plain.target<CheckedFunction>()
                                                        : plain)) {}
   template <class F>
     requires(cpp_detail::Typed<F> || !cpp_detail::Dropped<cpp_detail::OutputOf<F>>)
-  ProcessFunction(F own, std::source_location at = std::source_location::current())
+  CheckedFunction(F own, std::source_location at = std::source_location::current())
       : Base(cpp_detail::adapt<
              std::conditional_t<cpp_detail::Typed<F>, cpp_detail::IntoBody, cpp_detail::Nowhere>>(
             std::move(own))),
@@ -175,7 +175,7 @@ class ProcessFunction : public std::function<void(Exchange&)> {
     requires(!cpp_detail::Typed<F> && cpp_detail::Dropped<cpp_detail::OutputOf<F>>)
   [[deprecated(
       "the value that this processor returns is dropped: use set_body() or filter(), or return Result<void>")]]
-  ProcessFunction(F own, std::source_location at = std::source_location::current())
+  CheckedFunction(F own, std::source_location at = std::source_location::current())
       : Base(cpp_detail::adapt<cpp_detail::Nowhere>(std::move(own))),
         place{at, cpp_detail::kPlacesArguments} {}
 
@@ -186,8 +186,11 @@ class ProcessFunction : public std::function<void(Exchange&)> {
 };
 // NOLINTEND(google-explicit-constructor)
 
+// The name for programs.
+using ProcessFunction = cpp_detail::PublicFunction<CheckedFunction, void(Exchange&)>;
+
 template <WaitingFunction F>
-ProcessFunction as_process_function(F function) {
+CheckedFunction as_process_function(F function) {
   static_assert(std::is_void_v<cpp_detail::OutputOf<F>>,
                 "a processor that waits returns async<> or async<Result<void>>");
   return function;

@@ -102,9 +102,9 @@ class Pipeline final : public AsyncProcessor {
   bool plain_ = true;
 };
 
-std::unique_ptr<Processor> make_processor(ProcessFunction function);
+std::unique_ptr<Processor> make_processor(CheckedFunction function);
 // Creates a step from a plain function or a wrapped coroutine.
-Step make_process_step(ProcessFunction function);
+Step make_process_step(CheckedFunction function);
 
 // Runs `step` on one exchange: a batch of one, moved in and out.
 async<> run_one(Step& step, Exchange& exchange, Scope& scope);

@@ -216,12 +216,12 @@ class Registry {
   std::vector<std::string> own_bean_types() const;
 
   // Functions that YAML reaches by `process: {ref: name}` and `bean: {ref: name}`.
-  void bind_processor(std::string name, ProcessFunction function);
+  void bind_processor(std::string name, CheckedFunction function);
   template <WaitingFunction F>
   void bind_processor(std::string name, F function) {
     bind_processor(std::move(name), as_process_function(std::move(function)));
   }
-  const ProcessFunction* processor(std::string_view name) const;
+  const CheckedFunction* processor(std::string_view name) const;
   std::vector<std::string> processor_names() const;
 
   // Named beans by C++ type: a data source is bind<sql::Database>("orders", ...).
@@ -289,7 +289,7 @@ class Registry {
   std::shared_ptr<const Languages> languages_;  // null: the built-in ones
   std::vector<ExpanderInfo> expanders_;
   std::map<std::string, BeanInfo, std::less<>> bean_types_;
-  std::map<std::string, ProcessFunction, std::less<>> processors_;
+  std::map<std::string, CheckedFunction, std::less<>> processors_;
   std::map<std::pair<std::type_index, std::string>, std::shared_ptr<void>> beans_;
 };
 

@@ -21,7 +21,7 @@ struct StepSpec {
   std::vector<StepSpec> steps;
   std::vector<StepSpec> clauses;
   bool has_steps = false;                   // `steps` was written, even if empty
-  ProcessFunction function;                 // C++ DSL: process([](Exchange&) {...})
+  CheckedFunction function;                 // C++ DSL: process([](Exchange&) {...})
   std::shared_ptr<const Error> error = {};  // C++ DSL: returned by the function that adds its steps
 
   const OptionText* find(std::string_view option) const;

@@ -9,18 +9,18 @@ namespace drom {
 
 struct ThreadSafeFunction {
   void operator()(Exchange& exchange) const { function(exchange); }
-  ProcessFunction function;
+  CheckedFunction function;
 };
 
-inline ProcessFunction thread_safe(ProcessFunction function) {
+inline CheckedFunction thread_safe(CheckedFunction function) {
   return ThreadSafeFunction{std::move(function)};
 }
 template <WaitingFunction F>
-ProcessFunction thread_safe(F function) {
+CheckedFunction thread_safe(F function) {
   return ThreadSafeFunction{as_process_function(std::move(function))};
 }
 
-inline bool is_thread_safe(const ProcessFunction& function) {
+inline bool is_thread_safe(const CheckedFunction& function) {
   return function.target<ThreadSafeFunction>() != nullptr;
 }
 
