@@ -224,6 +224,7 @@ class Scenarios:
         if self.noun == "SCHEMA":
             self.assertIn("k0", drom("dlq", "list", "--all", "--store", f"outbox:{self.prefix}a.outbox_x"))
         self.assertIn("1 item will be tried again", drom("dlq", "retry", self.prefix + "a:1"))
+        self.assertIn("1 item in the tables of all tenants", drom("dlq", "discard", "--all", "--dry-run"))
         self.assertIn("1 item discarded", drom("dlq", "discard", "--all", "--yes"))
         self.assertEqual([self.sql(tenant, "SELECT status FROM outbox_x") for tenant in ("a", "B-2", "other")], [["due"], [], ["dead"]])
 

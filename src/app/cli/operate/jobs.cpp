@@ -12,6 +12,7 @@
 #include "app/cli/operate/stores.hpp"
 #include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_print.hpp"
+#include "outbox/relay/tenants/tenants.hpp"
 #include "rt/environment.hpp"
 
 namespace drom::cli::operate {
@@ -198,6 +199,11 @@ class Jobs {
                (by_store.size() > 1 ? std::to_string(count) + " of " : "") + store;
     tell(client_.title + ": " + counted(total, "item") + change_.selection + " to " +
          change_.action + change_.target + " (" + parts + ")");
+    for (const auto& [store, count] : by_store)
+      if (change_.destroys && store.ends_with(outbox::kTenantStore))
+        note("warning: this includes " + counted(count, "item") +
+             " in the tables of all tenants (" + store +
+             "); --store selects another store, or the table of one tenant");
     const bool asks = change_.destroys && !options_.yes;
     if (options_.json || sample.empty() || !(options_.dry_run || asks)) return;
     print_items(sample, epoch_ms(client_.engine().clock().wall()));
