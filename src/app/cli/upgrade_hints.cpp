@@ -10,7 +10,8 @@
 namespace drom::cli {
 namespace {
 
-// Each pattern lists alternatives with |, and is searched in the text of written().
+// Each pattern lists alternatives with |, and is searched in the text of written(). `inside` is
+// searched in that of the steps around.
 struct ReleaseChange {
   std::string_view until;  // the last release without it
   std::string_view has, and_has, lacks, inside;
@@ -21,6 +22,16 @@ constexpr const char* kSentAsJson =
     "an object or list is sent as application/json, not with the type of a received body";
 
 constexpr ReleaseChange kReleaseChanges[] = {
+    {"0.4.0", "authUsername=", "", "throwExceptionOnFailure=false", "",
+     "several answers 401 in a row pause the login, and a single one does not; drom.loginPauses=off sends every request"},
+    {"0.4.0", "uri=outbox:", "<to>", "eventId=", "format=mapped|format=debezium",
+     "an event keeps its id in each attempt only if no later row of the source can have the same id; `eventId` sets one"},
+    {"0.4.0", "uri=sql:", "<to>", "", "uri=outbox:|uri=debezium-postgres:",
+     "if the relay waits only for statements, events of different keys overlap and those without a key keep their order; maxInFlight=1 orders all, and a higher value none"},
+    {"0.4.0",
+     "${body} contains|${body} !contains|${body} not contains|${body} ~~|${body} !~~|${body.contains(",
+     "", "", "uri=outbox:",
+     "a json or jsonb payload is a document, and this test also holds if it does for its text; jsonPayload chooses one"},
     {"0.3.0", "batch=true", "${body|${in.body|${jsonpath|${jq", "", "",
      "in the expression of a parameter, `body` is the element and not the list"},
     {"0.3.0", "<setBody>|<transform>", "=json:|=jq:|=jsonpath:|=lua:", "", "", kSentAsJson},
@@ -102,7 +113,7 @@ void print_hints(const StepSpec& step, std::string_view release, const std::stri
     if (release <= one.until && has_any(text, one.has) && has_any(text, one.and_has) &&
         (one.lacks.empty() || !has_any(text, one.lacks)) && has_any(outer, one.inside))
       print_hint(step, one.advice);
-  std::string around = outer + "<" + step.name + ">";
+  std::string around = outer + text;
   for (const auto* const children : {&step.clauses, &step.steps})
     for (size_t i = 0; i < children->size(); ++i) {
       const StepSpec& child = (*children)[i];

@@ -101,7 +101,7 @@ void add_validate(CLI::App& app, int& exit_code) {
       ->excludes("--each");
   verb->add_option("--upgrade-from", options->upgrade_from,
                    "Also prints the steps that can get another result than in this release")
-      ->check(CLI::IsMember({"0.1.0", "0.2.0", "0.3.0"}))
+      ->check(CLI::IsMember({"0.1.0", "0.2.0", "0.3.0", "0.4.0"}))
       ->excludes("--each");
   add_threads_option(*verb, options->threads,
                      "Also prints on how many of these threads each route would run, and why");
