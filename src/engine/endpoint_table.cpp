@@ -16,6 +16,7 @@
 #include "engine/stand_ins.hpp"
 #include "engine/uri.hpp"
 #include "spi/call_id.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/placement.hpp"
@@ -210,8 +211,10 @@ Producer* EndpointTable::producer(const std::string& uri, const std::vector<Opti
   }
   add_check(context_, *target, EndpointUse::target, where);
   ProducerEntry entry;
-  entry.producer =
-      std::make_unique<TimedProducer>(std::move(*made), SendMeter::of(context_, target->uri()));
+  SendMeter meter = SendMeter::of(context_, target->uri());
+  meter.written_timeout = std::max(written_timeout(uri, parameters, context_.properties()),
+                                   send_traits_of(**made).written_timeout);
+  entry.producer = std::make_unique<TimedProducer>(std::move(*made), meter);
   entry.uri = target->uri();
   entry.runs_here = Placement::of(context_).runs_here();
   Placement::of(context_).calls(target->source());

@@ -23,6 +23,8 @@ struct WindowRules {
   // Beyond this number, items are polled only while those in flight have less than `bytes_max`.
   size_t any_size_max = 1;
   size_t bytes_max = size_t{32} << 20;
+  // Items without a key run one after another too, but one that fails holds no other back.
+  bool keyless_in_turn = false;
 };
 
 // Removes the items for which `takes` returns true. Unlike with std::erase_if, it can move from them.
@@ -37,12 +39,13 @@ void take_out(std::vector<T>& items, Takes takes) {
   items.resize(kept);
 }
 
-// T::ordered_by() returns the key of an item; an empty key asks for no order.
+// T::ordered_by() returns the key of an item; an empty one means that it has none.
 template <class T>
 class KeyedWindow {
  public:
   explicit KeyedWindow(WindowRules rules = {}) : rules_(rules) {}
 
+  bool keyless_in_turn() const { return rules_.keyless_in_turn; }
   bool pipelined() const { return rules_.pipelined; }
   size_t in_flight() const { return in_flight_; }
   size_t running() const { return in_flight_ - behind_; }  // those that wait for no key
@@ -72,7 +75,8 @@ class KeyedWindow {
 
   // Returns the number of new groups for next().
   size_t enqueue(std::vector<T> items) {
-    if (rules_.keyed) take_out(items, [this](T& item) { return hold_if_busy(item); });
+    if (rules_.keyed || rules_.keyless_in_turn)
+      take_out(items, [this](T& item) { return hold_if_busy(item); });
     if (items.empty()) return 0;
     if (rules_.pipelined) {
       ready_.push_back(std::move(items));
@@ -108,7 +112,10 @@ class KeyedWindow {
   // Returns the later items of the key, which must not overtake `item`. The caller releases them to
   // the source. The key is free again: the source decides which of its items is delivered next.
   [[nodiscard]] std::list<T> undone(const T& item) {
-    if (!ordered(item)) return {};
+    if (item.ordered_by().empty() || !rules_.keyed) {
+      done(item);
+      return {};
+    }
     const auto entry = busy_.extract(item.ordered_by());
     DROM_ASSERT(!entry.empty());
     behind_ -= entry.mapped().size();
@@ -124,7 +131,9 @@ class KeyedWindow {
     const size_t most = bytes_ < rules_.bytes_max ? rules_.in_flight_max : rules_.any_size_max;
     return most - std::min(placed, most);
   }
-  bool ordered(const T& item) const { return rules_.keyed && !item.ordered_by().empty(); }
+  bool ordered(const T& item) const {
+    return item.ordered_by().empty() ? rules_.keyless_in_turn : rules_.keyed;
+  }
 
   bool hold_if_busy(T& item) {
     if (!ordered(item)) return false;

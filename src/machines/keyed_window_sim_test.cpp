@@ -36,6 +36,7 @@ class Simulation {
               .together_max = between(1, 8),
               .keyed = dice_.chance(80),
               .pipelined = dice_.chance(50)};
+    rules_.keyless_in_turn = !rules_.pipelined && seed % 2 == 0;
     window_ = KeyedWindow<Item>(rules_);
     const size_t keys = between(1, 8);
     for (size_t id = 0; id < kItems; ++id)
@@ -89,6 +90,11 @@ class Simulation {
     return false;
   }
 
+  // Items without a key that take turns are ordered by their polls, since a failed one comes again.
+  bool waits_for_turn(const Item& item) const {
+    return rules_.keyless_in_turn && item.key.empty() && keyless_.front() != item.id;
+  }
+
   void poll() {
     const bool begins_first = rules_.pipelined && window_.has_next();
     if (!window_.can_poll())
@@ -102,6 +108,7 @@ class Simulation {
       if (state != State::at_source || behind(item, {State::at_source, State::undone})) continue;
       change(item, State::at_source, State::queued);
       items.push_back(item);
+      if (item.key.empty()) keyless_.push_back(item.id);
     }
     window_.polled(items.size() * (bug_ == Bug::counted_twice ? 2 : 1));
     const size_t before = groups();
@@ -124,6 +131,7 @@ class Simulation {
       check(!behind(item, {State::running}), "two of a key run at once");
       check(!behind(item, {State::queued}), "a key is out of order");
       check(!behind(item, {State::undone, State::at_source}), "an undone item is overtaken");
+      check(!waits_for_turn(item), "an item without a key is out of turn");
       change(item, State::queued, State::running);
       running_.push_back(item);
       if (bug_ == Bug::key_freed_early) window_.done(item);
@@ -136,6 +144,7 @@ class Simulation {
     const Item item = running_.back();
     running_.pop_back();
     change(item, State::running, fails ? State::undone : State::done);
+    std::erase(keyless_, item.id);
     if (bug_ == Bug::key_freed_early) return;
     if (!fails || bug_ == Bug::failure_ignored) return window_.done(item);
     for (const Item& later : window_.undone(item)) {
@@ -157,7 +166,8 @@ class Simulation {
     check(in_flight() <= rules_.in_flight_max, "too many in flight");
     if (window_.has_next()) return;
     for (const auto& [item, state] : rows_)
-      check(state != State::queued || behind(item, {State::running}), "an item waits for nothing");
+      check(state != State::queued || behind(item, {State::running}) || waits_for_turn(item),
+            "an item waits for nothing");
   }
 
   Dice dice_;
@@ -167,6 +177,7 @@ class Simulation {
   std::vector<Row> rows_;  // by id
   std::map<State, size_t> counts_{{State::at_source, kItems}};
   std::vector<Item> running_;
+  std::vector<size_t> keyless_;  // queued or running
   std::string broken_;
 };
 

@@ -99,9 +99,12 @@ void Stalls::add_message(const std::vector<const Activity*>& nested, SteadyTime 
   } else if (find(Activity::Kind::pause) == nested.end()) {
     wait = {now - outer.moved_, activity_text(nested.back()->facts)};
   }
+  const bool heeds_timeouts = wait.last_error.empty() && !stall_limit(properties_, kProperty);
   const auto allows = [&](const Activity* one) {
     const std::string name = std::string(kProperty).append(".").append(one->facts.route);
-    return std::chrono::floor<milliseconds>(wait.length) <= stall_limit(properties_, name);
+    const milliseconds timeout = heeds_timeouts ? one->facts.written_timeout : milliseconds(0);
+    return std::chrono::floor<milliseconds>(wait.length) <=
+           stall_limit(properties_, name).value_or(timeout);
   };
   if (wait.length > kStallAfterMin && std::ranges::none_of(nested, allows))
     finding.waits.push_back(std::move(wait));

@@ -33,6 +33,7 @@ class Activity : public boost::intrusive::list_base_hook<
     std::string_view route{};
     std::string_view step{};
     std::string_view detail{};
+    milliseconds written_timeout{0};  // of a send; it raises the general limit
   };
 
   Activity(Stalls& stalls, const Facts& what, SteadyTime now);

@@ -19,7 +19,12 @@ struct SendMeter {
   std::string_view target;
   Durations& took;
   Stalls& stalls;
+  milliseconds written_timeout{0};  // see Activity::Facts
 };
+
+// The longest of the timeouts and deadlines among the options of a target; 0 if it has none.
+milliseconds written_timeout(std::string uri, const std::vector<OptionText>& parameters,
+                             const PropertySource& properties);
 
 class TimedProducer final : public ForwardingProducer {
  public:

@@ -61,6 +61,7 @@ class GuardedProducer final : public ForwardingProducer, public HasSendTraits {
   SendTraits send_traits() const override {
     SendTraits out = send_traits_of(*inner_);
     out.delivery_aware = true;
+    out.written_timeout = std::max(out.written_timeout, policy_->options().written_timeout);
     return out;
   }
   const Guarded& guarded() const { return guarded_; }

@@ -117,6 +117,9 @@ PolicyOptions read_policy_options(const Config& config, Diagnostics& problems) {
   out.rate_period = config.duration("ratePeriod");
   out.total_timeout = limit(config, "totalTimeout");
   out.attempt_timeout = limit(config, "attemptTimeout");
+  for (const char* const name : {"totalTimeout", "attemptTimeout"})
+    if (config.given(name))
+      out.written_timeout = std::max(out.written_timeout, config.duration(name));
   out.retry = {.retries_max = static_cast<int>(config.integer("maxRetries")),
                .backoff = {.initial = config.duration("retryDelay"),
                            .maximum = config.duration("maxRetryDelay"),

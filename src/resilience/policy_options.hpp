@@ -21,6 +21,7 @@ struct PolicyOptions {
 
   milliseconds total_timeout{};    // max: none
   milliseconds attempt_timeout{};  // max: none
+  milliseconds written_timeout{};  // the longer one of those that are written
   Retry retry;
   bool asks_for_retries = false;  // maxRetries is written
   bool repeatable = false;

@@ -373,6 +373,8 @@ void bind_database(const std::string& name, std::shared_ptr<Database> database,
                    const Config& config, BuildContext& context) {
   context.registry().bind<Database>(name, database);
   add_source_check(context, *database, config);
+  if (!Syntax::of(database->dialect()).embedded && config.given("statementTimeout"))
+    dynamic_cast<Driver&>(*database).written_timeout = config.duration("statementTimeout");
   Placement& placement = Placement::of(context);
   constexpr size_t kPerShard = 5;  // with fewer connections, nested transactions starve
   if (Syntax::of(database->dialect()).embedded)

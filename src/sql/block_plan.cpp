@@ -52,10 +52,12 @@ bool ends_with_send(std::span<const StepSpec> steps, BuildContext& context) {
 
 }  // namespace
 
+BlockPlan::BlockPlan(BuildContext& context)
+    : graph_(RouteGraph::of(context)), routes_(context.shared<Routes>(std::make_shared<Routes>)) {}
+
 BlockPlan::BlockPlan(std::span<const StepSpec> steps, size_t first_call, BuildContext& context)
-    : graph_(RouteGraph::of(context)),
-      routes_(context.shared<Routes>(std::make_shared<Routes>)),
-      calls_{first_call, graph_.next_call()} {
+    : BlockPlan(context) {
+  calls_ = {first_call, graph_.next_call()};
   // The graph has no calls of steps outside of routes.
   if (context.route_id().empty() || any_waits(steps, context)) only_sql_ = false;
   if (calls_.begin == calls_.end || !ends_with_send(steps, context)) return;
@@ -69,6 +71,13 @@ void BlockPlan::add_route(const std::string& id, std::span<const StepSpec> steps
                           BuildContext& context) {
   if (!any_waits(steps, context))
     context.shared<Routes>(std::make_shared<Routes>).direct.insert(id);
+}
+
+bool BlockPlan::is_all_sql(const RouteGraph::Route& route, BuildContext& context) {
+  const BlockPlan plan(context);
+  std::set<const RouteGraph::Route*> seen;
+  return plan.routes_.direct.contains(route.id) &&
+         plan.calls_only_sql({route.body, route.calls.end}, seen);
 }
 
 bool BlockPlan::calls_only_sql(RouteGraph::Range calls,

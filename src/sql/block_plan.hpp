@@ -19,6 +19,9 @@ class BlockPlan {
   static void add_route(const std::string& id, std::span<const StepSpec> steps,
                         BuildContext& context);
 
+  // True if the route, and those that it calls, wait for nothing but a database. It needs all routes.
+  static bool is_all_sql(const RouteGraph::Route& route, BuildContext& context);
+
   // For one attempt. It needs all routes.
   UnitPlan for_unit(const Exchange& exchange);
 
@@ -26,6 +29,7 @@ class BlockPlan {
   struct Routes {
     std::set<std::string> direct;  // ids of those whose steps do not wait by themselves
   };
+  explicit BlockPlan(BuildContext& context);
   bool calls_only_sql(RouteGraph::Range calls, std::set<const RouteGraph::Route*>& seen) const;
 
   const RouteGraph& graph_;

@@ -96,6 +96,7 @@ class Driver : public Database {
   virtual std::shared_ptr<Database> sibling(const std::string& /*database*/) const { return {}; }
   // Before open(), if several shards use the data source: each takes a part of the pool.
   virtual void take_share(const Seat& /*seat*/, ShardShare /*share*/) {}
+  milliseconds written_timeout{0};  // of a statement; 0 if the bean has none
 
   async<Result<Rows>> execute(std::string sql, List params) final;
   async<Result<Rows>> run(Command command) final;

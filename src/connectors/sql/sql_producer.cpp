@@ -4,6 +4,7 @@
 #include "connectors/sql/sql_guesses.hpp"
 #include "spi/attachments/tenant.hpp"
 #include "spi/capabilities.hpp"
+#include "sql/driver.hpp"
 #include "sql/failed_command.hpp"
 #include "sql/last_statement.hpp"
 #include "sql/queued_writes.hpp"
@@ -20,7 +21,11 @@ class SqlProducer final : public Producer, public HasSendTraits, public sql::Use
       : database_(services.database), sites_(services.sites), options_(options) {}
 
   bool takes_batches() const override { return true; }
-  SendTraits send_traits() const override { return {.one_by_one = true}; }
+  SendTraits send_traits() const override {
+    const auto* const driver = dynamic_cast<const sql::Driver*>(&database_);
+    return {.one_by_one = true,
+            .written_timeout = driver ? driver->written_timeout : milliseconds(0)};
+  }
   bool only_reads() const override { return sql::only_reads(options_.query.fixed); }
   std::string data_source() const override { return database_.name(); }
   sql::TableUse table_use() const override {

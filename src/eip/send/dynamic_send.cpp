@@ -70,6 +70,7 @@ class DynamicSend final : public AsyncProcessor {
     bool warns_of_slash = false;
     Overlap overlap = Overlap::none;
     bool in_batch_block = false;
+    milliseconds written_timeout{0};
   };
   DynamicSend(Options options, std::shared_ptr<ProducerCache> producers, BuildContext& context)
       : options_(std::move(options)),
@@ -78,7 +79,9 @@ class DynamicSend final : public AsyncProcessor {
         route_(RouteGraph::current(context)),
         only_send_(OnlySend::of(context, route_.id)),
         tasks_(BackgroundWork::of(context).tasks),
-        turns_(std::make_shared<Gate>(context.clock())) {}
+        turns_(std::make_shared<Gate>(context.clock())) {
+    meter_.written_timeout = options_.written_timeout;
+  }
 
   bool pipelines() const override { return options_.overlap != Overlap::none; }
   bool takes_batches() const override { return options_.in_batch_block; }
@@ -371,6 +374,8 @@ Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions s
   const ComponentInfo* const component = context.registry().component(options.uri.scheme());
   options.in_batch_block = sql::BatchBlock::of(context).size > 1 && component &&
                            component->pipelining && options.send.pattern != ExchangePattern::in_out;
+  options.written_timeout =
+      written_timeout(config.text("uri"), spec.parameters, context.properties());
   auto producers =
       std::make_shared<ProducerCache>(context, UriAuthor::message, cache_size_of(config), chosen);
   RouteGraph::Call* const call = RouteGraph::last_call(context);

@@ -15,6 +15,9 @@ void check_usage(const ContextSpec& spec, std::span<const BuiltRoute> routes,
 void check_endpoint_usage(std::span<const WrittenEndpoint> endpoints, Diagnostics& out);
 // Keys for duplicates that take an overwritten file or object for the earlier one.
 void check_reused_names(const WrittenEndpoint& source, const Registry& registry, Diagnostics& out);
+// Rows that can overtake each other on their way into tables.
+void check_row_order(const WrittenEndpoint& source, const std::string& id, BuildContext& context,
+                     Diagnostics& out);
 // Names of errors that never occur.
 void check_error_names(const ContextSpec& spec, std::span<const WrittenEndpoint> endpoints,
                        BuildContext& context, Diagnostics& out);

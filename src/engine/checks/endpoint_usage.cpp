@@ -6,8 +6,11 @@
 #include "config/uri_text.hpp"
 #include "engine/checks/checks.hpp"
 #include "expr/guess.hpp"
+#include "spi/forwarding.hpp"
 #include "spi/option_sides.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
+#include "sql/table_use.hpp"
 
 namespace drom {
 namespace {
@@ -181,6 +184,25 @@ void check_endpoint_usage(std::span<const WrittenEndpoint> endpoints, Diagnostic
   for (const WrittenEndpoint& endpoint : endpoints) {
     EndpointUsage usage(endpoint, endpoints, out);
     for (const OptionText& option : endpoint.own) usage.check(option);
+  }
+}
+
+void check_row_order(const WrittenEndpoint& source, const std::string& id, BuildContext& context,
+                     Diagnostics& out) {
+  if (!source.rules || source.rules->row_order.settings.empty()) return;
+  const UsageRules::RowOrder& rule = source.rules->row_order;
+  if (std::ranges::any_of(rule.settings, std::bind_front(has_setting, std::cref(source)))) return;
+  const auto writes = [](const RouteGraph::Call& call) {
+    const auto* const user =
+        call.producer ? interface_of<sql::UsesTables>(*call.producer) : nullptr;
+    return user && !user->table_use().is_own && !call.producer->only_reads();
+  };
+  const RouteGraph& graph = RouteGraph::of(context);
+  for (const auto& [reached, upstream] : graph.reach(id, false)) {
+    const RouteGraph::Route& route = graph.routes().at(reached);
+    if (std::ranges::any_of(graph.calls().first(route.calls.end).subspan(route.body), writes))
+      return out.warning(code_of(Guess::overtaking_rows), source.mention.where, rule.what,
+                         rule.cure);
   }
 }
 

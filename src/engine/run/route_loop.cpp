@@ -98,12 +98,15 @@ async<> RouteLoop::run() {
     // Keep part of the window free for messages that arrive while the first ones wait.
     traits_.poll_max = std::clamp<size_t>(window / kPollsInWindow, 1, kTogetherMax);
   }
+  const bool keyless_in_turn = traits_.orders_keyless && !s_.limit_written && !pipelined &&
+                               runner_.waits_only_for_statements();
   window_ = KeyedWindow<Exchange>({.in_flight_max = traits_.in_flight_max,
                                    .poll_max = traits_.poll_max,
                                    .together_max = kTogetherMax,
                                    .keyed = traits_.keyed,
                                    .pipelined = pipelined,
-                                   .any_size_max = concurrency});
+                                   .any_size_max = concurrency,
+                                   .keyless_in_turn = keyless_in_turn});
   if (traits_.overtakes && runner_.chooses_destinations() &&
       (!pipelined || runner_.computes_targets()) && !sends_in_transactions())
     destinations_ = std::make_shared<Destinations>(
@@ -190,7 +193,9 @@ void RouteLoop::prepare(Batch& batch) {
   for (Exchange& exchange : batch) {
     if (window_.pipelined()) bytes += exchange.message.body.raw().size();
     exchange.serial = ++s_.serial;
-    if (traits_.keyed && !(overlaps_keys_ && is_ordered_by_source(exchange))) exchange.fix_order();
+    if ((traits_.keyed || window_.keyless_in_turn()) &&
+        !(overlaps_keys_ && is_ordered_by_source(exchange)))
+      exchange.fix_order();
     if (exchange.created == WallTime()) exchange.created = now;
     if (destinations_) attach(exchange, destinations_);
   }

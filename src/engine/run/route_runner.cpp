@@ -13,6 +13,7 @@
 #include "spi/key_order.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/unreadable.hpp"
+#include "sql/block_plan.hpp"
 #include "sql/table_use.hpp"
 
 namespace drom {
@@ -69,6 +70,23 @@ bool RouteRunner::runs_together(const ConsumerTraits& source) const {
     if (target && send_traits_of(*target).one_by_one) apart |= overlaps || !target->only_reads();
   }
   return !apart;
+}
+
+bool RouteRunner::waits_only_for_statements() const {
+  const RouteGraph& graph = RouteGraph::of(context_);
+  const auto route = graph.routes().find(id_);
+  if (route == graph.routes().end()) return false;
+  bool has_statement = false;
+  for (const auto& [id, upstream] : graph.reach(id_, false)) {
+    const RouteGraph::Route& one = graph.routes().at(id);
+    for (size_t i = one.body; i < one.calls.end; ++i) {
+      const Producer* const target = graph.calls()[i].producer;
+      if (target && target->pipelines() && target->data_source().empty()) return false;
+      has_statement |= target && send_traits_of(*target).one_by_one;
+    }
+  }
+  return has_statement && (batchwise() || (!route->second.downstream.opens_unit &&
+                                           sql::BlockPlan::is_all_sql(route->second, context_)));
 }
 
 bool RouteRunner::keeps_send_order() const {

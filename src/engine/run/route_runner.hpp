@@ -34,6 +34,8 @@ class RouteRunner final : public RouteEntry {
   // True if it should, with this source: no message then waits for another that the source would
   // have let it pass.
   bool runs_together(const ConsumerTraits& source) const;
+  // True if it has a statement of its own, and waits for no other server than a database.
+  bool waits_only_for_statements() const;
   size_t batch_wanted() const { return pipeline_->batch_wanted(); }
   // True if no exchange can overtake another on its way through the last step.
   bool keeps_send_order() const;

@@ -37,6 +37,17 @@ TEST_F(StallRule, NamesTheRouteThatAHungMessageHasEntered) {
   EXPECT_EQ(stalls_after(40), "");
 }
 
+TEST_F(StallRule, ACallCanTakeAsLongAsItsWrittenTimeout) {
+  add_slow_step("slow", 400);
+  route("a", once, "to: {id: call, uri: 'direct:slow?timeout=5m'}");
+  route("b", once, "toD: {id: call, uri: 'direct:${body}slow', parameters: {timeout: 200s}}");
+  route("slow", "direct:slow", "process: {ref: slow}");
+  start();
+  EXPECT_EQ(stalls_after(199), "");
+  EXPECT_TRUE(stalls_after(2).starts_with("b: step call has had no answer"));
+  EXPECT_TRUE(stalls_after(100).starts_with("a: step call has had no answer"));
+}
+
 TEST_F(StallRule, PlannedWaitsAndLongWorkThatMovesAreNone) {
   add_slow_step("slow", 40);
   route("a", once, "delay: {constant: 200000}, process: {ref: slow}");

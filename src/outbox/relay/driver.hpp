@@ -86,7 +86,7 @@ class RelayDriver final : public RelayConsumer, public HoldAware, public KnowsDu
       return traits;
     }
     traits.unsettled_max = r_.options.window;
-    traits.overtakes = true;
+    traits.overtakes = traits.orders_keyless = true;
     traits.in_flight_option = traits.window_option = "maxInFlight";
     traits.window = std::max(r_.options.window, r_.options.policy.window.max);
     return traits;

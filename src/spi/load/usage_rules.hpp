@@ -24,12 +24,18 @@ struct UsageRules {
     std::vector<std::string> names;  // headers, and functions of Simple
     std::string version;             // a header that changes with the content
   };
+  // Without one of the `settings`, its source gives rows in an order that tables cannot rely on.
+  struct RowOrder {
+    std::vector<std::string> settings;
+    std::string what, cure;
+  };
 
   std::vector<Need> needs = {};
   std::vector<Conflict> conflicts = {};
   ReusedName reused_name = {};
   bool relays = false;        // its source waits out an outage, and keeps dead messages itself
   bool names_errors = false;  // a server or the user's code chooses the Error::type of its failures
+  RowOrder row_order = {};
 };
 
 inline void add_usage_rules(Registry& registry, std::string scheme, UsageRules rules) {
