@@ -1,5 +1,6 @@
 """Rules for the ways in which parts talk to each other: docs/architecture.md lists every optional interface
-and attachment, wrappers forward every virtual function, and no decision depends on the wording of an error."""
+and attachment, their numbers do not rise, wrappers forward every virtual function, and no decision depends on
+the wording of an error."""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -16,6 +17,9 @@ TABLES = {
     "Optional interfaces": re.compile(r"\b(?:dynamic_cast|dynamic_pointer_cast|interface_of)<(?!const abi::)" + NAME),
     "Attachments": re.compile(r"\b(?:attach(?:ed)?<|attach_lasting\([^,;]+,\s*typeid\()" + NAME),
 }
+# The most types that the code may ask for; a row of the page can name several. Each is a way for parts to talk that
+# no signature shows. Lower a number when you remove one.
+COUNTS_MAX = {"Optional interfaces": 50, "Attachments": 58}
 MECHANISM = {"T", "Interface", "Wrapper"}  # in the templates that do the asking
 
 BASES = "src/spi/forwarding.hpp"
@@ -72,6 +76,11 @@ def check_page(files: Mapping[str, str], codes: Mapping[str, str]) -> Iterator[t
         for name, (path, position) in sorted(used.items()):
             if name not in names and name not in MECHANISM:
                 yield path, (line_of(codes[path], position), "architecture", f"list {name} under '{heading}' in {PAGE}")
+        count = len(used.keys() - MECHANISM)
+        if count > COUNTS_MAX[heading]:
+            yield PAGE, (min(names.values(), default=1), "architecture",
+                         f"{count} {heading.lower()} are more than {COUNTS_MAX[heading]}: "
+                         "first ask whether a field of the spec, the plan or the exchange says it; else remove another one")
         for name in sorted(names.keys() - used.keys()):
             yield PAGE, (names[name], "architecture", f"no code asks for {name}: remove it from '{heading}'")
     for match in re.finditer(r"`([\w/]+\.[ch]pp)`", page):

@@ -239,6 +239,16 @@ class LintTest(unittest.TestCase):
             files = {"src/eip/a.cpp": "f(attached<Note>(exchange));\n", "docs/architecture.md": page}
             self.assertEqual([p.rule for p in lint.lint(files)], rules)
 
+    def test_the_number_of_attachments_and_of_optional_interfaces_cannot_rise(self):
+        for heading, ask in ("Attachments", "attached"), ("Optional interfaces", "interface_of"):
+            most = lint_architecture.COUNTS_MAX[heading]
+            for count in most, most + 1:
+                files = {"src/eip/a.cpp": "".join(f"f({ask}<Kind{n}>(a), {ask}<T>(a));\n" for n in range(count)),
+                         "docs/architecture.md": f"## {heading}\n" + "".join(f"| `Kind{n}` | a step |\n" for n in range(count))}
+                found = [problem.text for problem in lint.lint(files)]
+                self.assertEqual(len(found), count - most, found)
+            self.assertIn(f"{most + 1} {heading.lower()} are more than {most}: first ask whether a field of the spec", found[0])
+
     def test_a_virtual_function_that_is_not_forwarded_is_found(self):
         root = Path(__file__).resolve().parent.parent
         real = {path: blank((root / path).read_text(encoding="utf-8"))
