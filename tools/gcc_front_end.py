@@ -1,23 +1,20 @@
 #!/usr/bin/env python3
-"""gcc_front_end.py BUILD [--all]: g++ accepts the sources of the product that have changed. BUILD is a build of the tests.
+"""g++ accepts the sources of the product. It groups them otherwise than clang does (cmake/DromUnity.cmake), so all those
+of a target are checked as one. That takes up to a minute a target, so slow_checks.py chooses the targets."""
 
-g++ groups the sources otherwise than clang does (cmake/DromUnity.cmake), so all those of a target are checked as one.
-That takes up to a minute a target, so tools/gcc_passed.txt records the contents that have passed; --all ignores it.
-This program updates the record; commit it with your change."""
-
-import hashlib
 import json
-import os
 import re
 import shlex
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
+import slow_checks
+from slow_checks import Request, Unit
+
 ROOT = Path(__file__).resolve().parent.parent
-LAST_UNCHECKED = "2d98cc42"
+FEW = 15
 
 
 @dataclass
@@ -57,31 +54,19 @@ def accepts(name: str, target: Target, build: Path) -> bool:
     return result.returncode == 0
 
 
-def changed_files(root: Path) -> set[Path] | None:
-    """None in a clone that lacks the history."""
-    lists = [subprocess.run(["git", *words], cwd=root, capture_output=True, text=True, check=False)
-             for words in (["diff", "--name-only", LAST_UNCHECKED], ["ls-files", "--others", "--exclude-standard"])]
-    return None if lists[0].returncode else {root / name for one in lists for name in one.stdout.splitlines()}
-
-
-def check(root: Path, build: Path, everything: bool = False) -> bool:
+def check(root: Path, build: Path, request: Request) -> int:
     targets = targets_of(root, build)
-    changed = None if everything else changed_files(root)
-    lines = {name: f"{hashlib.sha256(b''.join(map(Path.read_bytes, target.files(root)))).hexdigest()[:16]} {name}\n"
-             for name, target in sorted(targets.items()) if changed is None or changed.intersection(target.files(root))}
-    record = root / "tools/gcc_passed.txt"
-    passed = set() if everything else set(record.read_text().splitlines(keepends=True))
-    due = [name for name, line in lines.items() if line not in passed]
-    failed = set()
-    with ThreadPoolExecutor(int(os.environ.get("DROM_JOBS", os.cpu_count() or 1))) as pool:
-        for name, good in zip(due, pool.map(lambda name: accepts(name, targets[name], build), due), strict=True):
-            with record.open("a") as kept:  # also if the run is interrupted
-                kept.write(lines[name] if good else "")
-            failed |= set() if good else {name}
-    record.write_text("".join(line for name, line in lines.items() if name not in failed))
-    print(f"gcc_front_end: {len(targets)} targets, {len(due)} compiled, {len(failed)} failed")
-    return bool(targets) and not failed
+    if not targets:
+        print(f"gcc_front_end: {build} compiles no source of the product")
+        return slow_checks.FAILED
+    toolchain = slow_checks.toolchain("g++", root)
+    units = []
+    for name, target in sorted(targets.items()):
+        files = [str(path.relative_to(root)) for path in target.files(root)]
+        texts = ((root / file).read_text() for file in files)
+        units.append(Unit(name, files, slow_checks.digest(toolchain, slow_checks.portable(target.options, root, build), *files, *texts)))
+    return slow_checks.run("gcc_front_end", root, units, lambda unit: accepts(unit.name, targets[unit.name], build), FEW, request)
 
 
 if __name__ == "__main__":
-    sys.exit(0 if check(ROOT, Path(sys.argv[1]).resolve(), "--all" in sys.argv) else 1)
+    sys.exit(check(ROOT, *slow_checks.command_line(__doc__)))

@@ -1,32 +1,26 @@
 #!/usr/bin/env python3
-"""lint_new.py BUILD [FILE...]: runs the linters over the files that are younger than these checks, and over FILE.
+"""Runs the linters over the files that are younger than these checks, and over each FILE.
 
 clang-tidy checks C++, ruff checks Python, and mypy checks the programs in tools/ and bench/peers/. clang-format checks
-all C++. BUILD is a finished build of the tests: clang-tidy reads its precompiled headers.
+all C++. clang-tidy takes a second or more a file, so slow_checks.py chooses its files."""
 
-clang-tidy takes up to 15 seconds a file, so tools/tidy_passed.txt records the contents that have passed.
-This program updates the record; commit it with your change."""
-
-import hashlib
 import json
 import os
+import re
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
+import threading
 from pathlib import Path
 
+import slow_checks
 from compile_commands import Commands
+from slow_checks import FAILED, SKIPPED, Request, Unit
 
 ROOT = Path(__file__).resolve().parent.parent
 PYTHON_TOOLS = ROOT / "build/linters/bin"  # installed by ./dev
 LAST_UNCHECKED = "d7cdb36ad867d28abf13ca082f495156900dd3b3"
-RECORD = ROOT / "tools/tidy_passed.txt"
-NOT_OF_THE_BUILD = ("cmake/", "tools/tidy_scope.cpp")  # precompiled headers; a plugin that needs the headers of clang
-SKIPPED = 77
-
-
-def git(*arguments: str) -> list[str]:
-    return subprocess.check_output(["git", *arguments], text=True).splitlines()
+NOT_OF_THE_BUILD = ("cmake/", "tools/tidy_scope.cpp")  # parts of the build itself; a plugin that needs the headers of clang
+FEW = 100
 
 
 def passes(command: list[str], files: list[str]) -> bool:
@@ -39,7 +33,7 @@ def passes(command: list[str], files: list[str]) -> bool:
 
 
 def scope_plugin(build: Path) -> list[str]:
-    """The option that makes clang-tidy several times faster; none without clang's headers, which `./dev lint` installs."""
+    """The option that makes clang-tidy several times faster; none without clang's headers, which ./dev installs."""
     headers, source, plugin = Path("/usr/lib/llvm-19/include"), ROOT / "tools/tidy_scope.cpp", build / "tidy_scope.so"
     if not (headers / "clang/AST").exists() or not (headers / "llvm").exists():
         return []
@@ -48,72 +42,85 @@ def scope_plugin(build: Path) -> list[str]:
     return [f"--load={plugin}"]
 
 
-def tidy(build: Path, files: list[str]) -> bool:
+def tidy_groups(texts: dict[str, str]) -> dict[str, list[str]]:
+    """Each file that no other of `texts` includes, with itself and all of them that it includes."""
+    by_name: dict[str, list[str]] = {}
+    for file in texts:
+        by_name.setdefault(file.partition("/")[2], []).append(file)
+    includes = {file: [header for name in re.findall(r'^#include "(.+?)"', text, re.MULTILINE) for header in by_name.get(name, ())]
+                for file, text in texts.items()}
+    groups = {file: [file] for file in sorted(texts.keys() - {header for headers in includes.values() for header in headers})}
+    for group in groups.values():
+        for file in group:
+            group += [header for header in dict.fromkeys(includes[file]) if header not in group]
+    return groups
+
+
+def tidy(root: Path, build: Path, files: list[str], request: Request) -> int:
     """A header is checked with the sources that include it, or alone if none of `files` does."""
-    commands = Commands(ROOT, build)
+    commands = Commands(root, build)
     if commands.missing(files):
-        return False
+        return FAILED
     database = build / "alone/compile_commands.json"
     database.parent.mkdir(exist_ok=True)
     database.write_text(json.dumps([
-        {"directory": str(build), "file": str(ROOT / file), "arguments": [*(commands.of(file) or []), "-xc++", str(ROOT / file)]}
+        {"directory": str(build), "file": str(root / file), "arguments": [*(commands.of(file) or []), "-xc++", str(root / file)]}
         for file in files]))
-    texts = {file: Path(file).read_text() for file in files}
-    includes = {file: [header for header in texts if f'"{header.partition("/")[2]}"' in text] for file, text in texts.items()}
-    included = {header for headers in includes.values() for header in headers}
-    command = ["clang-tidy-19", "-p", str(database.parent), "--quiet", "--line-filter=" + json.dumps([{"name": file} for file in files])]
-    passed = RECORD.read_text().splitlines(keepends=True)
+    texts = {file: (root / file).read_text() for file in files}
+    groups = tidy_groups(texts)
+    # Hundreds of sources can include a changed header. One of them is enough to show its findings, at best its own.
+    reader: dict[str, str] = {}
+    for name, group in groups.items():
+        reader |= {file: name for file in group if file not in reader or Path(file).stem == Path(name).stem}
+    settings = slow_checks.digest(slow_checks.toolchain("clang-tidy-19", root), (root / ".clang-tidy").read_text())
+    units = []
+    for name, group in groups.items():
+        command = slow_checks.portable(commands.of(name) or [], root, build)
+        key = slow_checks.digest(settings, command, *group, *(texts[file] for file in group))
+        units.append(Unit(name, [file for file in group if reader[file] == name], key))
+    building = threading.Lock()
 
-    def content(file: str) -> str:
-        return texts[file] + "".join(map(content, includes[file]))
+    def is_clean(unit: Unit) -> bool:
+        with building:
+            plugin = scope_plugin(build)
+        only = json.dumps([{"name": file} for file in groups[unit.name]])
+        return passes(["clang-tidy-19", "-p", str(database.parent), "--quiet", f"--line-filter={only}", *plugin], [str(root / unit.name)])
 
-    def line_of(file: str) -> str:
-        digest = hashlib.sha256((Path(".clang-tidy").read_text() + content(file)).encode()).hexdigest()
-        return f"{digest[:16]} {file}\n"
-
-    wanted = {file: line_of(file) for file in sorted(texts.keys() - included)}
-    if not set(wanted.values()) <= set(passed):
-        command += scope_plugin(build)
-
-    def check(file: str) -> str:
-        """The line of the record; empty if the file has problems."""
-        line = wanted[file]
-        if line not in passed:
-            if not passes(command, [file]):
-                return ""
-            with RECORD.open("a") as record:  # kept if the run is interrupted
-                record.write(line)
-        return line
-
-    with ThreadPoolExecutor(int(os.environ.get("DROM_JOBS", os.cpu_count() or 1))) as pool:
-        lines = list(pool.map(check, wanted))
-    RECORD.write_text("".join(lines))
-    return all(lines)
+    return slow_checks.run("clang-tidy", root, units, is_clean, FEW, request)
 
 
-def main() -> int:
-    build = Path(sys.argv[1]).resolve()
-    os.chdir(ROOT)
-    if not passes(["git", "cat-file", "-e"], [LAST_UNCHECKED]):
-        print("lint_new: skipped, because this clone lacks the history that tells new files from old ones")
-        return SKIPPED
+def new_files(root: Path) -> list[str] | None:
+    """None in a checkout that lacks the history."""
+    added = slow_checks.git(root, "diff", "--name-only", "--diff-filter=A", "--find-renames", "-l0", LAST_UNCHECKED, "--")
+    untracked = slow_checks.git(root, "ls-files", "--others", "--exclude-standard")
+    return None if added is None or untracked is None else added + untracked
+
+
+def check(root: Path, build: Path, request: Request) -> int:
+    """`root` must be the current folder."""
+    young = new_files(root)
+    if young is None:
+        return slow_checks.lacks_history("lint_new")
     if not PYTHON_TOOLS.exists():
         print("lint_new: needs the linters that ./dev installs")
-        return 1 if os.environ.get("DROM_CI") else SKIPPED
-    added = git("diff", "--name-only", "--diff-filter=A", "--find-renames", "-l0", LAST_UNCHECKED)
-    new = sorted({*added, *git("ls-files", "--others", "--exclude-standard"), *sys.argv[2:]})
+        return FAILED if os.environ.get("DROM_CI") else SKIPPED
+    new = sorted({*young, *request.named})
     cpp = [file for file in new if file.endswith((".cpp", ".hpp")) and not file.startswith(NOT_OF_THE_BUILD)]
     python = [file for file in new if file.endswith(".py")]
     programs = [file for file in python if file.startswith(("tools/", "bench/peers/")) and not file.endswith("_test.py")]
+    formatted = {*(slow_checks.git(root, "ls-files", "*.[ch]pp") or ()), *cpp}
     results = [
-        passes(["clang-format-19", "--dry-run", "-Werror"], list(filter(os.path.exists, {*git("ls-files", "*.[ch]pp"), *cpp}))),
+        passes(["clang-format-19", "--dry-run", "-Werror"], list(filter(os.path.exists, formatted))),
         passes([f"{PYTHON_TOOLS}/ruff", "check", "--no-cache", "--select=E,F,W,B,UP", "--line-length=140"], python),
         passes([f"{PYTHON_TOOLS}/mypy", "--strict", "--follow-imports=silent", f"--cache-dir={build}/mypy"], programs),
-        tidy(build, cpp),
     ]
-    print(f"lint_new: {len(cpp)} C++ and {len(python)} Python files, {'clean' if all(results) else 'problems'}")
-    return 0 if all(results) else 1
+    tidied = tidy(root, build, cpp, request)
+    code = tidied if all(results) else FAILED
+    print(f"lint_new: {len(cpp)} C++ and {len(python)} Python files, {'problems' if code == FAILED else 'clean'}")
+    return code
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    given = slow_checks.command_line(__doc__, takes_files=True)
+    os.chdir(ROOT)
+    sys.exit(check(ROOT, *given))

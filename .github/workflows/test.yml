@@ -30,17 +30,21 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - name: Learn which slices have run and failed
+      - name: Learn which slices have run and failed, and which files have passed the slow linters
         uses: actions/cache/restore@v4
         with:
-          path: ~/.local/state/dromedary
+          path: |
+            ~/.local/state/dromedary
+            ~/.cache/dromedary/checks
           key: slices-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: slices-
       - run: .ci/run
       - uses: actions/cache/save@v4
         if: always()
         with:
-          path: ~/.local/state/dromedary
+          path: |
+            ~/.local/state/dromedary
+            ~/.cache/dromedary/checks
           key: slices-${{ github.run_id }}-${{ github.run_attempt }}
 
   # qemu-user on an x86 host keeps the host's memory order, so only a real processor can show a missing barrier.
