@@ -2,6 +2,7 @@
 # libraries and loads the large C libraries on first use (src/base/lazy_library.hpp).
 # Programs of users do only the latter (DromClients.cmake).
 include(${CMAKE_CURRENT_LIST_DIR}/DromClients.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/DromStartOrder.cmake)
 
 option(DROM_LAZY "Programs load client libraries on first use (x86-64)" ON)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 OR NOT CMAKE_SIZEOF_VOID_P EQUAL 8)  # the trampolines are assembly
@@ -106,14 +107,12 @@ function(drom_program)
     endif()
     target_link_libraries(${program} PRIVATE drom_cli drom ${runtime})
     target_link_options(${program} PRIVATE -Wl,--as-needed,--gc-sections)
-    if(CMAKE_EXE_LINKER_FLAGS MATCHES lld)  # the code of the start side by side, so that it touches fewer pages
-      set(order ${PROJECT_SOURCE_DIR}/cmake/start_symbols.txt)
-      target_link_options(${program} PRIVATE -Wl,-z,keep-text-section-prefix
-        "$<$<CONFIG:Release>:-Wl,--no-warn-symbol-ordering,--symbol-ordering-file=${order}>")
-      set_property(TARGET ${program} APPEND PROPERTY LINK_DEPENDS ${order})
+    if(CMAKE_EXE_LINKER_FLAGS MATCHES lld)  # static constructors side by side, and cold code apart
+      target_link_options(${program} PRIVATE -Wl,-z,keep-text-section-prefix)
     endif()
     target_precompile_headers(${program} REUSE_FROM drom_pch_asio)
   endforeach()
   set_target_properties(drom_exe PROPERTIES OUTPUT_NAME drom)
+  drom_order_start(drom_exe ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/drom)
   set_target_properties(drom_eager PROPERTIES EXCLUDE_FROM_ALL ON)
 endfunction()

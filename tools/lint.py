@@ -22,9 +22,6 @@ PUBLIC_THIRD_PARTY = {"boost/asio/awaitable.hpp"}
 GENERATED = ("generated/", "drom/endpoints")  # headers that the build writes
 LINES_MAX = 500
 LONG_FILES = {  # why it is better in one piece
-    "cmake/start_symbols.txt": "generated for the linker, a function a line",
-    "tools/alone_passed.txt": "a generated record, a file a line",
-    "tools/tidy_passed.txt": "a generated record, a file a line",
     "src/engine/catalog/catalog_names.cpp": "the one table of Camel's names, a name a line",
     "src/outbox/relay/claim_db_test.cpp": "the relay's cases, each on all databases by one fixture",
 }

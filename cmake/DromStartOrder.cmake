@@ -1,0 +1,28 @@
+# drom_order_start(TARGET FILE): an optimised build links the program FILE with the code of its start side by side,
+# which halves its idle memory. link_in_start_order.sh wraps the link, so the order is never older than the code.
+function(drom_order_start target file)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL Release OR DROM_SANITIZE)
+    return()
+  endif()
+  set(obstacle)
+  if(NOT CMAKE_EXE_LINKER_FLAGS MATCHES lld)
+    set(obstacle "the linker is not lld")
+  elseif(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|aarch64)$" OR NOT CMAKE_SIZEOF_VOID_P EQUAL 8)
+    set(obstacle "the tracer does not know this processor")
+  elseif(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
+    set(obstacle "this cross build cannot run it")
+  endif()
+  if(obstacle)
+    message(STATUS "The program drom will take more memory when idle: its start is not ordered, because ${obstacle}")
+    return()
+  endif()
+
+  set(folder ${PROJECT_BINARY_DIR}/generated)
+  add_library(drom_trace_start MODULE EXCLUDE_FROM_ALL ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/trace_start.cpp)
+  set_target_properties(drom_trace_start PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${folder})
+  add_dependencies(${target} drom_trace_start)
+  set(script ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/link_in_start_order.sh)
+  set_property(TARGET ${target} APPEND PROPERTY LINK_DEPENDS ${script} ${folder}/drom_trace_start.so)
+  set_property(TARGET ${target} PROPERTY CXX_LINKER_LAUNCHER
+    sh ${script} ${folder}/drom_trace_start.so ${file} ${CMAKE_CXX_LINKER_LAUNCHER})
+endfunction()
