@@ -14,9 +14,10 @@ trap 'rm -rf "$work"' EXIT
 echo '- from: {uri: "timer:tick?period=1h&delay=0", steps: [{log: tick}]}' >"$work/route.yaml"
 : >"$work/log"
 ln -s "$tracer" "$work/tracer.so"  # LD_PRELOAD cannot name a path with a space
-# The settings of the user stay out. The limit also ends the program if this script is killed.
-(cd "$work" && exec timeout -s KILL 60 env -i HOME="$work" XDG_RUNTIME_DIR="$work" LD_LIBRARY_PATH="${LD_LIBRARY_PATH:-}" \
-  LD_PRELOAD=./tracer.so DROM_TRACE=trace "$program" run route.yaml) </dev/null >"$work/log" 2>&1 &
+# The settings of the user stay out. The limit also ends the program if this script is killed. Without --foreground, timeout
+# would send the stop twice, which cuts it short at a random point and so gives each build another order.
+(cd "$work" && exec timeout --foreground -s KILL 60 env -i HOME="$work" XDG_RUNTIME_DIR="$work" \
+  LD_LIBRARY_PATH="${LD_LIBRARY_PATH:-}" LD_PRELOAD=./tracer.so DROM_TRACE=trace "$program" run route.yaml) </dev/null >"$work/log" 2>&1 &
 traced=$!
 has_started() { grep -q '] tick$' "$work/log"; }
 while kill -0 "$traced" 2>/dev/null && ! has_started; do sleep 0.1; done
