@@ -38,13 +38,16 @@
               - to: "sql:INSERT INTO failures VALUES (:#${file:name}, :#${body}) ON CONFLICT (file) DO UPDATE SET reason = excluded.reason"
         - to: { uri: "direct:products", variableReceive: ignored }
         - unmarshal:
-            csv: { useMaps: true, lazyLoad: true }
+            csv: { useMaps: true, lazyLoad: true, ignoreHeaderCase: true }
         - transacted:
             steps:
               - split:
                   simple: ${body}
                   streaming: true
                   steps:
+                    - validate:
+                        simple: "${body.id} != null && ${body.sku} != null && ${body.count} != null"
+                        message: a line lacks one of the columns id, sku and count
                     - to: "sql:SELECT cents FROM products WHERE sku = :#sku?outputType=SelectOne&outputHeader=cents"
                     - to: exec:/usr/bin/python3?args=price.py&workers=1
                     # A crash between the commit and the move brings the file again, so a line may meet itself, but no other.

@@ -6,7 +6,8 @@ BULK_COUNT = 100
 BULK_PERCENT = 90
 
 
-def priced(line, cents):
+def priced(columns, cents):
+    line = {name.lower(): value for name, value in columns.items()}  # the header can have capitals
     if cents is None:
         raise ValueError(f"there is no product {line['sku']}")
     count = int(line["count"])

@@ -52,8 +52,9 @@ class PartnerFiles(unittest.TestCase):
 
     def test_good_files_are_stored_and_each_bad_one_is_reported_once(self):
         note = "." * 600_000  # so that the file is streamed
-        good, head = f"id,sku,count,note\no-1,tea,2,{note}\no-2,rum,100,{note}\n", "id,sku,count\n"
+        good, head = f"ID,Sku,Count,note\no-1,tea,2,{note}\no-2,rum,100,{note}\n", "id,sku,count\n"
         bad = {"unknown.csv": (head + "o-3,tea,1\no-4,gin,1\n", "there is no product gin"), "März.csv": (head + "o-5,tea,many\n", "'many'"),
+               "renamed.csv": ("id,sku,amount\no-8,tea,1\n", "lacks one of the columns id, sku and count"),
                "empty.csv": ("", "no order lines"), "head.csv": (head, "no order lines"),
                "twice.csv": (head + "o-6,tea,1\no-6,tea,1\n", "the id o-6 is taken by twice.csv, order line 1"),
                "taken.csv": (head + "o-7,tea,1\no-2,tea,1\n", "the id o-2 is taken by good.csv, order line 2"),
