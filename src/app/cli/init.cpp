@@ -104,6 +104,31 @@ int write_project(ProjectFiles& files, const fs::path& folder) {
   return kOk;
 }
 
+// The commands that a README puts before its first call of drom, in the block that starts the
+// service. The service cannot start without what they make, such as a key or a table.
+std::string setup_commands(std::string_view readme) {
+  const size_t run = readme.find("\n    drom run ");
+  if (run == kNone) return "";
+  std::string_view block = readme.substr(readme.rfind("\n\n", run) + 2);
+  std::string out;
+  while (block.starts_with("    ") && !block.starts_with("    drom ")) {
+    const std::string_view line = take_field(block, '\n');
+    out += "  " + std::string(trim(line.substr(0, line.find(" # ")))) + "\n";
+  }
+  return out;
+}
+
+void print_next_commands(const ProjectFiles& files, const std::string& folder) {
+  const std::string setup = setup_commands(files.at("README.md"));
+  const std::string commands =
+      files.contains("CMakeLists.txt")
+          ? "  cmake -B build && cmake --build build\n  ctest --test-dir build\n"
+          : "  drom test .\n" + setup + "  drom run . --dev --console\n";
+  std::printf("\nREADME.md explains the project%s. Next:\n  cd %s\n%s",
+              setup.empty() ? "" : " and the servers that it needs", shell_word(folder).c_str(),
+              commands.c_str());
+}
+
 int init_project(const InitOptions& options) {
   const std::string &name = options.name, &folder = options.folder;
   const std::span<const ProjectTemplate> all = project_templates();
@@ -127,10 +152,7 @@ int init_project(const InitOptions& options) {
   if (const int failed = write_project(files, folder); failed != kOk) return failed;
   for (const auto& [file, text] : files)
     std::printf("wrote %s\n", (fs::path(folder) / file).c_str());
-  std::printf("\nREADME.md explains the project. Next:\n  cd %s\n%s", shell_word(folder).c_str(),
-              files.contains("CMakeLists.txt")
-                  ? "  cmake -B build && cmake --build build\n  ctest --test-dir build\n"
-                  : "  drom test .\n  drom run . --dev --console\n");
+  print_next_commands(files, folder);
   return kOk;
 }
 

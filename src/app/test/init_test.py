@@ -1,5 +1,5 @@
-"""`drom init` and `drom health` as a new user runs them. The examples behind the templates have tests and proofs of their own, and
-`install_consumer` builds the C++ one. Argument: the program `drom`."""
+"""`drom init` and `drom health` as a new user runs them. The test `first_commands` runs the commands that the templates tell of,
+and `install_consumer` builds the C++ one. Argument: the program `drom`."""
 import json
 import os
 import re
@@ -85,6 +85,14 @@ class Init(Case):
         self.assertIn("one of sql, django", self.drom("init", "relay", "x", "--framework", "rails", code=64))
         self.assertIn("no files for drizzle", self.drom("init", "relay", "x", "--framework", "drizzle", "--database", "sqlite", code=64))
         self.assertIn("only the template relay", self.drom("init", "saga", "x", "--target", "kafka", code=64))
+
+    def test_the_printed_commands_first_make_what_the_service_needs(self):
+        def printed(name):
+            return self.drom("init", name, name).partition("Next:\n")[2].splitlines()
+
+        self.assertEqual(printed("relay"), ["  cd relay", "  drom test .", "  drom run . --dev --console"])
+        self.assertEqual(printed("partner-files")[2:], ["  ssh-keygen -t ed25519 -N '' -f id_ed25519",
+                                                        "  ssh-keyscan -p 2222 localhost > known_hosts", "  drom run . --dev --console"])
 
     def test_no_file_is_replaced(self):
         (self.folder / ".gitignore").write_text("mine")
