@@ -19,6 +19,12 @@ add_test(NAME docs_cpp COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/te
   ${PROJECT_BINARY_DIR}/install_consumer/guide/shop)
 set_tests_properties(docs_cpp PROPERTIES LABELS system FIXTURES_REQUIRED installed)
 
+# It goes on in the project that install_consumer has built, which saves a second compilation.
+add_test(NAME first_commands_cpp COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/system/first_commands_test.py
+  $<TARGET_FILE:drom_exe> Built)
+set_tests_properties(first_commands_cpp PROPERTIES LABELS system FIXTURES_REQUIRED installed SKIP_RETURN_CODE 77
+  ENVIRONMENT DROM_BUILT_PROJECT=${PROJECT_BINARY_DIR}/install_consumer/project)
+
 add_test(NAME installed COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_LIST_DIR}/installed_test.py
   ${PROJECT_BINARY_DIR}/install_consumer $<${lazy}:lazy>)
 set_tests_properties(installed PROPERTIES LABELS repository FIXTURES_REQUIRED installed)

@@ -41,10 +41,21 @@ file(REAL_PATH ${CXX} compiler)
 cmake_path(GET compiler PARENT_PATH tools)  # where g++ finds lld
 set(theirs -DCMAKE_CXX_COMPILER=g++ "-DCMAKE_EXE_LINKER_FLAGS=${LINKER_FLAGS} -B${tools}")
 if(SANITIZE)
-  list(APPEND ours -DCMAKE_CXX_FLAGS=-fsanitize=${SANITIZE})
+  set(sanitize -fsanitize=${SANITIZE})
+  list(APPEND ours -DCMAKE_CXX_FLAGS=${sanitize})
   set(theirs ${ours})
 endif()
-consumer(quickstart_cpp ${source}/examples/quickstart_cpp ${ours})
+
+# The quickstart in C++ is the project of `drom init cpp`, built and tested by the commands that it prints. The environment
+# has the settings, so that the commands stand as they are.
+execute_process(COMMAND ${work}/prefix/bin/drom init cpp project WORKING_DIRECTORY ${work}
+  OUTPUT_VARIABLE printed OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+string(REGEX REPLACE ".*Next:\n" "" printed "${printed}")
+string(REPLACE "\n" " && " printed "${printed}")
+run(env -C ${work} CMAKE_PREFIX_PATH=${work}/prefix CMAKE_GENERATOR=Ninja
+  CXX=${CXX} CXXFLAGS=${sanitize} LDFLAGS=${LINKER_FLAGS} sh -c "${printed}")
+file(CREATE_LINK project/build ${work}/quickstart_cpp SYMBOLIC)
+
 consumer(readme ${work}/pages/readme ${ours} -DCLIENTS=${CLIENTS})
 consumer(guide ${work}/pages/guide ${theirs})
 # The default linker needs ten seconds for a program, so it links one: that which docs_cpp runs.
