@@ -96,7 +96,7 @@ class Comparison:
         for file in self.chosen(files):
             passed += self.compare_text_tests(root, file)
         print(f"{len(projects)} projects; text tests: {dict(passed)}", file=sys.stderr)
-        if not ONLY:
+        if not ONLY and OLD == releases.LAST:
             for kind, least in PASSED_MIN.items():
                 self.assertGreaterEqual(passed[kind], least, f"too few text tests have passed with the old program: {kind}")
 

@@ -8,8 +8,9 @@ import time
 from pathlib import Path
 
 ABSENT = "(not observed)"
-# A UUID, and the id of an exchange, of stored work and of a claim check.
-ID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\bdrom-[0-9a-f]+-\d+|\b[0-9a-f]{28}\b|\b\d{14}-[0-9a-f]{32}\b")
+# A UUID, and the id of an exchange, of stored work, of a claim check and of a CloudEvent.
+ID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\bdrom-[0-9a-f]+-\d+|\b[0-9a-f]{28}\b|\b\d{14}-[0-9a-f]{32}\b"
+                r'|(?<="ce-id": ")[0-9a-f]{32}')
 TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?|\d{8}T\d{6}")
 NUMBER = re.compile(r"(?<![\w.])(\d{10})(?:\d{3}|\d{6})?(?!\w)")  # can be seconds, milliseconds or microseconds since 1970
 DAY_S = 86_400

@@ -16,7 +16,8 @@ from rig import TIMEOUT_S
 NO_ROUTE = "show-the-steps"
 LAST_STEP = f"{{ advance: 3s, send: {{ route: {NO_ROUTE} }} }}"  # a relay can finish meanwhile
 STEP = re.compile(r"step: .*?  (.*?): (ok|stopped|failed|rolled back|cancelled)\b")
-SEND = re.compile(r"(?:send to|to|toD) (?!direct:)(.*)")
+# Whether `toD` gets a line of its own, beside that of its send, depends on what has run between the two.
+SEND = re.compile(r"(?:send to|to|toD(?!.*\$\{)) (?!direct:)(.*)")
 PARTIAL = "long story"
 BOOKKEEPING = {"sqlite_sequence", "drom_lease"}
 # What Dromedary's tables say of the work. Their other columns are clocks, counters of attempts, hashes of ids and texts for people.
@@ -64,7 +65,7 @@ def seen_in(report, has_stored_work):
     SQLite's clock also follows the real one. So stored work runs in varying order, and the steps of a reply mingle with it. Of such
     a test only the bodies that each target has taken are observed, and the test's own `expect` checks the replies."""
     lines = [line[4:] for line in report.split("\n")[1:] if line.startswith("    ")]
-    start = next((at for at, line in enumerate(lines) if line.startswith("test: ")), len(lines))
+    start = next((at for at, line in enumerate(lines) if line.startswith(("test: ", "step: "))), len(lines))
     seen = {"problems": [line.strip() for line in lines[:start] if line.startswith("    ") and NO_ROUTE not in line]}
     story = [line for line in lines[start:] if line.startswith(("test: ", "step: ", "  "))]
     if any(re.fullmatch(r"step: \d+ more", line) for line in story):
@@ -83,7 +84,7 @@ def seen_in(report, has_stored_work):
                 sends.setdefault(f"sends to {send[1]}", []).append([step[2], body, headers])
     if not has_stored_work:
         return seen | {"replies": replies} | dict(sorted(sends.items()))
-    taken = {target: {body or "" for outcome, body, _ in sends[target] if outcome == "ok"} for target in sorted(sends)}
+    taken = {target: {body or "null" for outcome, body, _ in sends[target] if outcome == "ok"} for target in sorted(sends)}
     return seen | {target: sorted(bodies, key=without_ids) for target, bodies in taken.items() if bodies and " sql:" not in target}
 
 
@@ -143,6 +144,12 @@ def by_name(tests, without_stories=()):
 
 
 def comparable(old, new):
-    """`drom test` leaves out the middle of a long story. The replies and sends of such a test are unknown."""
+    """`drom test` leaves out the middle of a long story, and the end of many headers. What one run has not shown is not compared."""
     partial = {test for tests in (old, new) for test, seen in tests.items() if PARTIAL in seen}
-    return by_name(old, partial), by_name(new, partial)
+    old, new = by_name(old, partial), by_name(new, partial)
+    for name in old.keys() & new.keys():
+        if re.search(": replies$|: sends to ", name):
+            for was, now in zip(old[name], new[name], strict=False):
+                if isinstance(was, list) and isinstance(now, list) and None in (was[2], now[2]):
+                    was[2] = now[2] = None
+    return old, new
