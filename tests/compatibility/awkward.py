@@ -63,7 +63,7 @@ def each_status(run):
 
 
 def sends_on_reused_numbers(case):
-    reuses = (case["database"], case["source"], case["feed"]) == ("sqlite", "deleted rows", "singly")
+    reuses = (case["database"], case["source"], case["feed"]) == ("sqlite", "deleted rows", "repeated")
     return reuses and case["target"] in ("outbox", "inbox")
 
 

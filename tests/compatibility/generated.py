@@ -70,6 +70,8 @@ STEPS = {
 }
 KINDS = ["not_found", "rejected", "data", "denied", "timeout", "not_connected", "transient"]
 HANDLERS = ["none", "none", "transacted", "catch", "redeliver", "dead letters"]
+# All messages at once; each after the end of the one before; or in that way the first message again and again.
+FEEDS = ["backlog", "singly", "repeated"]
 SIMPLEST = {"handler": "none", "refusal": None, "payload type": "text", "feed": "backlog", "keys": False, "ordering": "total",
             "target": "folder", "source": "requests", "database": "sqlite"}
 
@@ -82,6 +84,7 @@ def is_valid(case):
         on_postgres or (not is_json and case["target"] != "function"),
         is_relay or case["source"] == "polled rows" or case["payload type"] == "text",
         not is_json or NO_JSON not in case["payloads"],
+        case["feed"] != "repeated" or (case["source"] in ("deleted rows", "marked rows") and not refusal),
         not refusal or refusal["code"] in codes_of(case),
         # How often a message fails beside others that are under way is a race.
         not refusal or case["feed"] == "singly" or not SOURCES[case["source"]].is_stored or (is_relay and case["ordering"] == "total"),
@@ -98,7 +101,7 @@ def codes_of(case):
 
 def draw(dice, source, target):
     case = {"database": dice.choice(["sqlite", "postgres"]), "source": source, "target": target,
-            "payload type": dice.choice(["text", "text", "bytes", "json", "jsonb", "jsonb"]), "feed": dice.choice(["backlog", "singly"]),
+            "payload type": dice.choice(["text", "text", "bytes", "json", "jsonb", "jsonb"]), "feed": dice.choice(FEEDS),
             "keys": dice.random() < 0.5, "ordering": dice.choice(["key", "total"]), "handler": dice.choice(HANDLERS),
             "steps": dice.sample(list(STEPS), dice.choice([0, 1, 1, 2])),
             "payloads": dice.choices([*PAYLOADS, NO_JSON], [4, 4, 3, 3, 3, 1, 1, 1, 1], k=4), "refusal": None}
@@ -155,7 +158,7 @@ def play(case, run):
         target.refuse(**case["refusal"])
     steps, handler = handled(case["handler"], [step for name in case["steps"] for step in STEPS[name]] + target.steps())
     messages = [(number, "ab"[number % 2] if case["keys"] else None, text) for number, text in enumerate(case["payloads"], 1)]
-    rounds = [[message] for message in messages] if case["feed"] == "singly" else [messages]
+    rounds = {"backlog": [messages], "singly": [[one] for one in messages], "repeated": [messages[:1]] * len(messages)}[case["feed"]]
     is_relay = case["source"] in RELAYS
     if source.is_stored:
         source.put(rounds.pop(0))
@@ -171,7 +174,7 @@ def play(case, run):
     target.observe()
     run.seen["handled"] = files_in(run.folder / "handled")
     arrivals = target.arrivals()
-    if not is_relay or case["ordering"] == "total" or case["feed"] == "singly":
+    if not is_relay or case["ordering"] == "total" or case["feed"] != "backlog":
         run.seen["arrivals"] = arrivals
     else:
         run.seen["arrivals"] = sorted(arrivals, key=lambda number: int(number) % 2 if case["keys"] else int(number))

@@ -162,7 +162,7 @@ class Comparison:
 
 
 class Quick(Comparison, unittest.TestCase):
-    seed, routes, text_files = 1, 56, 20
+    seed, routes, text_files = 1, 112, 20
 
 
 class Long(Comparison, unittest.TestCase):
