@@ -23,6 +23,8 @@
         # If the slot is lost, as after a failover, the copy is emptied and loaded again.
         snapshotMode: when_needed
         truncateBeforeLoad: true
+        # Different rows can overtake each other. Write `commit` if the copy has foreign keys or further unique columns.
+        ordering: key
       steps:
         - transacted:
             batch: 500

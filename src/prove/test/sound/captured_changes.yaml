@@ -9,7 +9,7 @@
 - route:
     id: orders
     from:
-      uri: debezium-postgres:orders?databaseHostname=db.invalid&databaseDbname=shop&databaseUser=a&tableIncludeList=public.orders
+      uri: debezium-postgres:orders?databaseHostname=db.invalid&databaseDbname=shop&databaseUser=a&tableIncludeList=public.orders&ordering=key
       steps:
         - unmarshal: { json: {} }
         - transacted:
