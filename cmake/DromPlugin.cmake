@@ -13,6 +13,7 @@
 #   RENAMED Prefix=ours  other products' names of them; an expression with one gets a hint
 #   EVENT_ID header      names a stored event; the ids of its calls derive from it (spi/call_id.hpp)
 #   EVENT_KEY header     has the key of a stored event, for spans
+#   REUSABLE_ID header   marks an event whose id a later one can have too; no id of a new event derives from it
 #   SERVERS name...      test/NAME.sh: servers that the conformance suite starts for itself
 #   CHAOS name=kills...  campaigns of test/chaos.cpp, each on the server test/NAME.sh
 # HEADERS and CAMEL count in a build without the plugin too: one process can write a row that another
@@ -28,12 +29,13 @@ function(drom_uses target part switch)
 endfunction()
 
 function(_drom_plugin kind name)
-  cmake_parse_arguments(arg "" "INCLUDE;USES;EVENT_ID;EVENT_KEY" "LIBRARY;PACKAGES;HEADERS;CAMEL;RENAMED;SERVERS;CHAOS" ${ARGN})
+  cmake_parse_arguments(arg "" "INCLUDE;USES;EVENT_ID;EVENT_KEY;REUSABLE_ID" "LIBRARY;PACKAGES;HEADERS;CAMEL;RENAMED;SERVERS;CHAOS" ${ARGN})
   set_property(GLOBAL APPEND PROPERTY DROM_HEADERS ${arg_HEADERS})
   set_property(GLOBAL APPEND PROPERTY DROM_CAMEL ${arg_CAMEL})
   set_property(GLOBAL APPEND PROPERTY DROM_RENAMED ${arg_RENAMED})
   set_property(GLOBAL APPEND PROPERTY DROM_EVENT_ID ${arg_EVENT_ID})
   set_property(GLOBAL APPEND PROPERTY DROM_EVENT_KEY ${arg_EVENT_KEY})
+  set_property(GLOBAL APPEND PROPERTY DROM_REUSABLE_ID ${arg_REUSABLE_ID})
   string(TOUPPER DROM_${arg_USES} layer)
   if(arg_USES AND NOT ${layer})
     return()
@@ -130,6 +132,7 @@ function(_drom_header_names)
   endforeach()
   get_property(event_id GLOBAL PROPERTY DROM_EVENT_ID)
   get_property(event_key GLOBAL PROPERTY DROM_EVENT_KEY)
+  get_property(reusable_id GLOBAL PROPERTY DROM_REUSABLE_ID)
   configure_file(${PROJECT_SOURCE_DIR}/cmake/header_names.hpp.in
     ${PROJECT_BINARY_DIR}/include/generated/header_names.hpp @ONLY)
 endfunction()

@@ -1,7 +1,5 @@
 #include "dsl/schema_node.hpp"
 
-#include <cctype>
-
 #include "base/letter_case.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/route_specs.hpp"
@@ -32,16 +30,15 @@ Object any_of(List choices) {
 // "[rR]ead..." for a value that the load reads in any case, and with any separator between its words.
 std::string any_spelling(std::string_view value) {
   std::string out;
-  unsigned char before = '-';
+  char before = '-';
   for (const char c : value) {
-    const auto letter = static_cast<unsigned char>(c);
     const bool separates = c == '-' || c == '_';
-    if (separates || (std::isupper(letter) != 0 && std::islower(before) != 0)) out += "[-_]?";
-    if (std::isalpha(letter) != 0)
-      out += {'[', static_cast<char>(std::tolower(letter)), capital_letter(c), ']'};
+    if (separates || (c != small_letter(c) && before != capital_letter(before))) out += "[-_]?";
+    if (small_letter(c) != capital_letter(c))
+      out += {'[', small_letter(c), capital_letter(c), ']'};
     else if (!separates)
       out += {'[', c, ']'};
-    before = letter;
+    before = c;
   }
   return out;
 }

@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "base/source_text.hpp"
+#include "base/document_text.hpp"
 #include "drom/base/json.hpp"
 #include "expr/compare.hpp"
 #include "expr/functions.hpp"
@@ -242,7 +242,7 @@ Result<Operand> contains(const Call& c) {
   if (!part) return part.error();
   const bool found = contains_value(whole->get(), part->get(), true);
   if (found || !whole->get().stands_for_text() ||
-      !contains_value(source_text(whole->get()), part->get(), true))
+      !contains_value(document_text(whole->get()), part->get(), true))
     return Operand(Value(found));
   return c.frame().despite(text_or_document(), Operand(Value(true)));
 }

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/document_text.hpp"
 #include "base/json_rules.hpp"
-#include "base/source_text.hpp"
 #include "base/text.hpp"
 #include "expr/methods.hpp"
 #include "model/attachment.hpp"
@@ -191,7 +191,7 @@ class Follower {
   Result<Value> beside_text(const Method& method, const std::vector<Value>& arguments, Value out) {
     const bool is_false = out == Value(false);
     if (!is_false && (!out.is_number() || method.name == "size")) return out;
-    const Result<Value> of_text = method.call(source_text(value_.get()), arguments);
+    const Result<Value> of_text = method.call(document_text(value_.get()), arguments);
     if (!of_text || *of_text == out) return out;
     return frame_.despite(text_or_document(), is_false ? *of_text : out);
   }

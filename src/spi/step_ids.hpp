@@ -36,9 +36,6 @@ class StepIdUsers {
   RouteGraph::Bits reached_;
 };
 
-// The header of an event whose id a later event can have too, with all else equal.
-inline constexpr std::string_view kReusableId = "outbox.reusableId";
-
 // The header in which a store leaves another event id than the header eventId has. The name is stored.
 inline constexpr std::string_view kStoredEvent = "drom.eventId";
 

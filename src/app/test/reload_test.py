@@ -61,6 +61,7 @@ class Reload(unittest.TestCase):
         self.start("a.yaml")
         for n, (_, name, text) in enumerate(INPUTS):
             self.save(name, text.replace("OLD", f"new{n}"))
+            until(lambda n=n: self.reloads() > n, f"a reload for {name}")
             self.drom.until_match(f"says .*new{n}")
             self.assertEqual(self.reloads(), n + 1, name)
 

@@ -2,6 +2,7 @@
 #include "base/moment.hpp"
 #include "drom/rt/unit_of_work.hpp"
 #include "expr/time_guess.hpp"
+#include "generated/header_names.hpp"
 #include "outbox/relay/relay.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/log_sql.hpp"

@@ -113,8 +113,9 @@ class Schema(unittest.TestCase):
         wrong = []
         for name, items in self.routes.items():
             mark = self.marks(items)
-            # Only a test can be wrong on purpose.
-            if mark and not (re.match(r"tests/|src/.*/test/", name) and WRONG_SHAPE.search(self.load(items)[1])):
+            # Only a test can be wrong on purpose. The load does not read the name of an option whose optional value is absent.
+            given = json.loads(re.sub(r"\{\{\?\w+\}\}", "some", json.dumps(items)))
+            if mark and not (re.match(r"tests/|src/.*/test/", name) and WRONG_SHAPE.search(self.load(given)[1])):
                 wrong.append(f"{name}: {mark}")
         self.assertFalse(wrong, "\n" + "\n".join(wrong))
 

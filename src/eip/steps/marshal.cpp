@@ -1,5 +1,5 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats.
-#include "base/source_text.hpp"
+#include "base/document_text.hpp"
 #include "eip/steps/marshal/through_variables.hpp"
 #include "eip/steps/marshal/written_rows.hpp"
 #include "model/attachment.hpp"
@@ -42,7 +42,7 @@ class Marshal final : public Processor {
     Result<Value> out = format_->marshal_with_headers(message.body, message.headers);
     if (out || !message.body.stands_for_text()) return out;
     Result<Value> of_text =
-        format_->marshal_with_headers(source_text(message.body), message.headers);
+        format_->marshal_with_headers(document_text(message.body), message.headers);
     return of_text ? of_text : out;
   }
 

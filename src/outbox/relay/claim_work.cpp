@@ -1,5 +1,6 @@
 // Claim mode of the RelayDriver: executes the requests of the OutboxRelay machine on a RelayStore.
 #include "drom/base/json.hpp"
+#include "generated/header_names.hpp"
 #include "outbox/operate/admin.hpp"
 #include "outbox/operate/replay.hpp"
 #include "outbox/operate/verify.hpp"
@@ -13,7 +14,6 @@
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/trouble_name.hpp"
-#include "spi/step_ids.hpp"
 #include "sql/lease_names.hpp"
 
 namespace drom::outbox {

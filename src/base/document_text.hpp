@@ -6,7 +6,7 @@
 namespace drom {
 
 // With a space after each comma and colon, as PostgreSQL prints jsonb.
-inline Value source_text(const Value& document) {
+inline Value document_text(const Value& document) {
   std::string out;
   bool quoted = false;
   bool escaped = false;
