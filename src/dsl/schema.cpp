@@ -78,8 +78,8 @@ void allow_nested(Object& options, const std::string& name) {
   Object either;
   either.set("if", map);
   either.set("else", *own);
-  if (const Value* const doc = own->as_object()->find("description"))
-    either.set("description", *doc);
+  for (const char* const note : {"description", "default", "examples", "x-side"})
+    if (const Value* const value = own->as_object()->find(note)) either.set(note, *value);
   options.set(first, std::move(either));
 }
 

@@ -65,6 +65,7 @@ class OtherSide(Case):
             for name, endpoint in schema.items()
             if name.startswith("endpoint.")
             for option, facts in endpoint["properties"].items()
+            if facts != {"type": "object"}  # the first part of dotted names
         }
         self.assertEqual([name for name, side in sides.items() if not side], [])
         self.assertEqual(sides["endpoint.outbox.failurePolicy"], "source")

@@ -124,7 +124,7 @@ class Slot(Capture):
         self.load_and_stop(**flags, snapshotModeConfigurationBasedSnapshotOnDataError=True)
 
     def test_initial_only_loads_once_without_a_slot_or_publication(self):
-        self.load_and_stop(snapshotMode="initial_only")
+        self.load_and_stop(snapshotMode="initial_only", ordering="key")
         self.assertIn("no problems found", self.drom("doctor"))
         self.assertNotIn("slot", self.status_of_database())
         self.sql("INSERT INTO items VALUES (2); CREATE TABLE later (id integer PRIMARY KEY); INSERT INTO later VALUES (7)")

@@ -57,7 +57,7 @@ class Changes(Capture):
         self.assertIn(cure, refused.log())
         self.assertIn(cure, self.drom("doctor"))
         self.sql("UPDATE notes SET n = n; " + cure)
-        self.start("public.notes")
+        self.start("public.notes", ordering="key")
         self.until(lambda: self.sql("SELECT count(DISTINCT id) FROM got") == [["600"]], "equal rows have ids of their own")
         self.assertEqual(sorted(body["n"] for _, _, body in self.got(600)), [n // 2 for n in range(2, 602)])
         self.sql("UPDATE notes SET n = 0 WHERE n = 1; DELETE FROM notes WHERE n = 2")
@@ -95,7 +95,7 @@ class Changes(Capture):
         self.sql(f"{ITEMS}; INSERT INTO items VALUES (1, 0); CREATE ROLE {user} LOGIN; GRANT ALL ON got, got_seq_seq TO {user}")
         routes = self.cluster.folder / "routes.yaml"
         routes.write_text(routes.read_text().replace("user=postgres", "user=" + user).replace('"}}]', '", storeSchema: drom}}]'))
-        self.prepare("public.items", createTable=False)
+        self.prepare("public.items", createTable=False, ordering="key")
         self.sql(self.drom("ddl", "--grant", user))
         for cure in "GRANT SELECT ON public.items TO " + user, "CREATE PUBLICATION":
             self.sql(re.search(cure + ".*?;", self.drom("doctor"))[0])
