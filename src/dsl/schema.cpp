@@ -93,6 +93,7 @@ Value endpoint_parameters(const ConfigSpec& spec) {
   }
   for (const OptionSpec& option : spec.options) allow_nested(options, option.name);
   for (const std::string& prefix : spec.free_prefixes) allow_nested(options, prefix);
+  if (spec.produces || spec.consumes) spellings += "|exchangePattern|lazyStartProducer|synchronous";
   if (spec.produces)
     options.set("resilience", endpoint_option(spec, {.name = "resilience",
                                                      .doc = "The name of a resilience policy.",

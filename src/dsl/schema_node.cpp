@@ -7,7 +7,8 @@
 namespace drom::schema {
 namespace {
 
-constexpr const char* kPlaceholder = "\\{\\{.*\\}\\}";
+// A placeholder, an expression of `toD`, or RAW(...).
+constexpr const char* kNotLiteral = R"(\{\{.*\}\}|\$\{|^RAW[({])";
 
 Object types(const std::vector<std::string>& names) {
   Object out;
@@ -55,7 +56,7 @@ Object choice_of(const std::vector<std::string>& values) {
   Object choice;
   choice.set("enum", std::move(listed));
   Object other = types({"string", "null"});
-  other.set("pattern", "^(" + spellings + ")$|" + kPlaceholder);
+  other.set("pattern", "^(" + spellings + ")$|" + kNotLiteral);
   return any_of({Value(std::move(choice)), Value(std::move(other))});
 }
 

@@ -48,6 +48,7 @@ struct Carried {
 struct Origin {
   Carried id, event, key;
   bool lasting = true;           // the id survives a restart
+  bool is_reusable = false;      // a later event can have the same id
   bool key_is_received = false;  // so a step that sets the same value has chosen it
   std::string saga_key;
   std::optional<std::vector<const AsyncProcessor*>> earlier_actions;
@@ -95,6 +96,7 @@ Origin origin_in(const Headers& headers) {
   out.id = {own_text(headers, kStoredEventId), own_text(headers, kStoredId)};
   out.event = {sent_text(headers, kEventId), own_text(headers, kStoredEvent)};
   out.key = {sent_text(headers, kIdempotencyKey), own_text(headers, kStoredKey)};
+  out.is_reusable = headers.find(kReusableId) != nullptr;
   return out;
 }
 
@@ -289,7 +291,7 @@ std::string idempotency_key(const Exchange& exchange, const Scope& scope, const 
 
 std::string step_id(const Exchange& exchange, const Scope& scope) {
   const CallPlacePtr place = call_place(exchange);
-  if (!place || exchange.message.headers.find(kReusableId)) return {};
+  if (!place || place->origin->is_reusable) return {};
   uint64_t site = call_hash(call_hash(place->path, scope.route), scope.step);
   // A repeat can have other items at the same positions, as after a query for what is left.
   if (exchange.properties.find("CamelSplitIndex") || exchange.properties.find("CamelLoopIndex"))
@@ -407,6 +409,7 @@ void store_call_place(Exchange& exchange) {
   const CallPlacePtr place = call_place(exchange);
   if (!place) return;
   const Origin& origin = *place->origin;
+  if (origin.is_reusable) exchange.message.headers.set(kReusableId, true);
   for (const auto& [name, carried] :
        {std::pair(kStoredId, &origin.id), std::pair(kStoredEvent, &origin.event),
         std::pair(kStoredKey, &origin.key)})

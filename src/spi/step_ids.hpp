@@ -7,7 +7,7 @@
 namespace drom {
 
 // The same in every attempt, and different for each origin, part and step. Empty unless the route
-// was added to StepIdUsers, and for a message with kReusableId. It changes no id of a call.
+// was added to StepIdUsers, and for a message that came with kReusableId. It changes no id of a call.
 std::string step_id(const Exchange& exchange, const Scope& scope);
 
 class StepIdUsers {

@@ -156,6 +156,29 @@ class Payload(Case):
         self.assertEqual(json.loads(document), json.loads(self.TEXT))
 
 
+class MarkedRows(Case):
+    kind = "sqlite"
+
+    def ids(self, counter, *arguments):
+        """How many ids the two rows have that are made of equal sales. Without `arguments`, the application deletes the first sale."""
+        self.sql(f"CREATE TABLE sales (n INTEGER PRIMARY KEY {counter}, payload text, sent text)")
+        self.start("outbox:sales?format=mapped&table=sales&idColumn=n&payloadColumn=payload&sentColumn=sent&maxPollDelay=50",
+                   [{"removeHeaders": {"pattern": "*", "excludePattern": "outbox.eventId"}}, {"to": "outbox:x"}], *arguments)
+        for _ in range(1 if arguments else 2):
+            self.sql("DELETE FROM sales")
+            self.sql("INSERT INTO sales (payload) VALUES ('tea')")
+            until(lambda: self.sql("SELECT 1 FROM sales WHERE sent IS NOT NULL"))
+        ids = self.column("SELECT event_id FROM outbox_x")
+        self.assertEqual(len(ids), 2)
+        return len(set(ids))
+
+    def test_a_number_that_the_database_gives_again_is_another_event(self):
+        self.assertEqual(self.ids(""), 2)
+
+    def test_a_repeat_keeps_its_id_where_numbers_only_rise(self):
+        self.assertEqual(self.ids("AUTOINCREMENT", "--fail-once", "outbox.sent"), 1)
+
+
 class SentOn(Case):
     def ids(self, options, column, row, *arguments, times=1):
         """The different ids of the rows and of the CloudEvents that are made of `row`."""
@@ -181,7 +204,9 @@ class SentOn(Case):
     def test_an_event_that_only_one_row_can_be_keeps_its_id(self):
         for options, column, row in (("idColumn=extra&sentPolicy=delete", "extra uuid", "gen_random_uuid()"),
                                      ("idColumn=n&sentColumn=extra", "extra timestamptz", "NULL"),
-                                     ("idColumn=n&createdColumn=extra&sentPolicy=delete", "extra timestamptz", "'2026-01-01 10:00:00.25Z'")):
+                                     ("idColumn=n&createdColumn=extra&sentPolicy=delete", "extra timestamptz",
+                                      "'2026-01-01 10:00:00.25Z'"),
+                                     ("idColumn=extra&sentPolicy=delete", "extra text", "'01ARZ3NDEKTSV4RRFFQ69G5FAV'")):
             with self.subTest(options):
                 self.assertEqual(self.ids(options, column, row, "--fail-once", "outbox.sent"), (1, 1))
 

@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 #include <atomic>
 #include <csignal>
+#include <thread>
 
 #include "app/cli/common.hpp"
 #include "app/cli/reloading.hpp"
@@ -16,6 +17,9 @@
 
 namespace drom::cli {
 namespace {
+
+constexpr int kReaderEnded = 128 + SIGPIPE;
+constexpr milliseconds kWatchPause{500};
 
 struct RunOptions {
   FileOptions files;
@@ -73,7 +77,7 @@ int serve_app(App& app, bool obeys_sigpipe, const std::function<bool()>& end_ear
       app.engine().request_stop();
     });
   const int ended = app.serve(end_early);
-  return closed ? 128 + SIGPIPE : ended;
+  return closed ? kReaderEnded : ended;
 }
 
 int run(const RunOptions& options) {
@@ -109,7 +113,7 @@ int run(const RunOptions& options) {
 
   // --dev: a valid saved file replaces the routes; an invalid one is only reported.
   const StopSignal stop;
-  while (true) {
+  for (bool reloaded = false;; reloaded = true) {
     std::unique_ptr<App> next;
     const int ended = serve_app(*app, obeys_sigpipe, [&] {
       if (stop.came()) return true;
@@ -118,6 +122,14 @@ int run(const RunOptions& options) {
       if (!next) app->engine().log().warn("drom", "the saved files are wrong; the old routes stay");
       return next != nullptr;
     });
+    if (reloaded && !next && !stop.came() && ended != kOk && ended != kReaderEnded) {
+      app->engine().log().warn("drom", "no route runs until the files are saved again");
+      app.reset();
+      while (!next && !stop.came()) {
+        std::this_thread::sleep_for(kWatchPause);  // lint: allow(sleep) no event loop runs
+        if (saved.changed()) next = load();
+      }
+    }
     if (!next || stop.came()) return ended;
     next->engine().log().info("drom", "routes reloaded");
     app = std::move(next);
@@ -132,7 +144,7 @@ void add_run(CLI::App& app, int& exit_code) {
   add_file_options(*verb, options->files, true);
   verb->add_flag(
       "--dev", options->dev,
-      "Reloads when a route file, or a file that it reads at load, is saved; a wrong file changes nothing");
+      "Reloads when a route file, or a file that it reads at load, is saved; a file that does not load changes nothing");
   add_threads_option(
       *verb, options->threads,
       "Runs each route on up to so many threads, where that changes no result; auto is one for each core");

@@ -75,6 +75,15 @@ class Reload(unittest.TestCase):
         self.save("later.txt", "found")
         self.drom.until_match("says found")
 
+    def test_routes_that_cannot_start_wait_for_the_next_save(self):
+        self.save("a.yaml", TICK % ("a", "setBody: { constant: old }"))
+        self.start()
+        self.save("a.yaml", BEANS.replace("CREATE", "CRATE") + TICK % ("a", 'to: "sql:SELECT 1"'))
+        self.drom.until_match("no route runs until")
+        self.save("a.yaml", TICK % ("a", "setBody: { constant: mended }"))
+        self.drom.until_match("says mended")
+        self.assertEqual(self.drom.stop(), 0)
+
     def reload_during_a_call(self):
         called, self.answered = threading.Event(), threading.Event()
         server = self.enterContext(HttpMock(lambda _: called.set() or self.answered.wait(TIMEOUT_S) and 200))

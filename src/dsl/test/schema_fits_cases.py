@@ -119,6 +119,12 @@ class Schema(unittest.TestCase):
                 wrong.append(f"{name}: {mark}")
         self.assertFalse(wrong, "\n" + "\n".join(wrong))
 
+    def test_computed_and_common_options_fit(self):
+        steps = [{"toD": {"uri": "log:a", "parameters": {"level": "${header.level}", "showAll": "${header.all}"}}},
+                 {"to": {"uri": "log:a", "parameters": {"exchangePattern": "InOut", "lazyStartProducer": True, "showAll": "RAW(true)"}}}]
+        items = [{"from": {"uri": "direct:a", "steps": steps}}]
+        self.assertEqual((self.load(items)[0], self.marks(items)), (0, None))
+
     def test_changed_routes_get_the_verdict_of_the_load(self):
         dice, wrong, reached = random.Random(SEED), [], {"loads": 0, "unknown": 0}
         small = [name for name, items in self.routes.items() if len(json.dumps(items)) < 3000 and self.editor.is_valid(items)]

@@ -48,10 +48,14 @@ std::shared_ptr<DynamicTargets> DynamicTargets::make(const StepSpec& spec, const
                                    .joins = true});
   Placement& placement = Placement::of(context);
   for (const Source& source : out->sources_) {
-    if (source.computed)
+    if (source.computed) {
       placement.pin("a target that the message chooses");
-    else
-      placement.sends_to(source.pattern ? std::string(source.pattern->text()) : source.fixed);
+      continue;
+    }
+    const std::string uri = source.pattern ? std::string(source.pattern->text()) : source.fixed;
+    placement.sends_to(uri);
+    out->meter_.written_timeout =
+        std::max(out->meter_.written_timeout, written_timeout(uri, {}, context.properties()));
   }
   context.on_stop(spec.name, [out] { return out->written_.close(); });
   context.on_stop(spec.name, [out] { return out->computed_.close(); });

@@ -14,6 +14,7 @@
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/trouble_name.hpp"
+#include "sql/dialect/catalog.hpp"
 #include "sql/lease_names.hpp"
 
 namespace drom::outbox {
@@ -53,6 +54,11 @@ class ClaimWork {
     if (!prefix) co_return std::move(prefix.error());
     resource_ = *prefix + shape_.table;
     r_.crashes.set_prefix(*prefix);
+    if (r_.options.foreign) {
+      const Result<bool> returns = co_await numbers_can_return();
+      if (!returns) co_return returns.error();
+      numbers_return_ = *returns;
+    }
     const bool first = !std::exchange(opened_before_, true);
     if (first && r_.options.foreign) {
       std::vector<Error> warnings = co_await table_warnings(r_.database, shape_);
@@ -134,8 +140,7 @@ class ClaimWork {
     if (r_.options.other_log) return r_.options.other_log.restore(std::move(row));
     recent_.note(row, store_->serial());
     if (!r_.options.foreign) return restore_own(std::move(row));
-    const bool deletes = r_.options.sent != SentPolicy::mark || r_.options.retention.count() > 0;
-    const bool is_unique = !deletes || names_one_event(row.columns);
+    const bool is_unique = !numbers_return_ || names_one_event(row.columns);
     Result<Exchange> out = restore_foreign(shape_, r_.options.foreign->event, std::move(row));
     if (out && !is_unique) out->message.headers.append(std::string(kReusableId), true);
     return out;
@@ -180,6 +185,17 @@ class ClaimWork {
             .changed_row = r_.options.changed_row,
             .warn = [this](const std::string& text) { r_.log.warn(r_.options.uri, text); },
             .time = &time_};
+  }
+
+  // The application can delete the rows that the relay has marked.
+  async<Result<bool>> numbers_can_return() {
+    if (r_.options.sent != SentPolicy::mark || r_.options.retention.count() > 0) co_return true;
+    const auto& query = Syntax::of(r_.database.dialect()).catalog.reuses_numbers;
+    if (!query) co_return false;
+    List table{Value(sql::TableName(shape_.table, '"').name)};
+    const Result<sql::Rows> found = co_await r_.database.execute(query(), std::move(table));
+    if (!found) co_return found.error();
+    co_return !found->rows.empty();
   }
 
   Result<Exchange> restore_own(RelayRow row) {
@@ -407,6 +423,7 @@ class ClaimWork {
   bool warned_of_replay_ = false;
   bool holds_documents_ = false;  // of a log with a json column, as texts
   bool told_of_documents_ = false;
+  bool numbers_return_ = false;  // of a foreign table
   SteadyTime sampled_at_{};
   SteadyTime count_at_{};
   SteadyTime checked_at_{};  // the columns

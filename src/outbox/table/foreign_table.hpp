@@ -59,7 +59,7 @@ Result<std::string> java_replacement(std::string_view text);
 std::string find_traceparent(std::string_view text);
 
 // True if no later row can have this event id and time of creation, even after this row is deleted:
-// the id is a UUID, or the time has a fraction of a second.
+// the id is a UUID or a long word such as a ULID, or the time has a fraction of a second.
 bool names_one_event(const List& columns);
 
 // The exchange of a row that was read with this (resolved) shape. Metadata besides that of our own

@@ -62,6 +62,8 @@ struct CatalogSql {
   // Returns the cure and the reason for each setting of the database that the stores lack.
   Piece<0> lacks_setting;
   Piece<0> checked_at_commit;  // the names of the tables that have a deferred constraint
+  // Has a row if the table $1 can give a new row the number of a deleted one. Empty: none does.
+  Piece<0> reuses_numbers;
 
   // For `drom prove`. An embedded database needs only the first.
   Piece<0> all_columns;   // schema, table, column, type

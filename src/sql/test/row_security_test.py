@@ -67,7 +67,8 @@ class RowSecurity(Limited):
         self.secure("outbox_x")
         true = [f"current_user = '{me}'", "pg_has_role('pg_monitor', 'MEMBER')", "'(' <> ') OR ('", "(SELECT 1) IN (1, 2)"]
         others = ["current_user = 'other'", "current_setting('app.role', true) = 'admin'", "key = 'a'", "type IS NULL",
-                  "key = 'x'' OR true OR ''y'", "CASE WHEN false OR true OR false THEN key = 'a' END", "(key = 'a' AND (false OR true OR false))",
+                  "key = 'x'' OR true OR ''y'", "CASE WHEN false OR true OR false THEN key = 'a' END",
+                  "(key = 'a' AND (false OR true OR false))",
                   "EXISTS (SELECT WHERE outbox_x.key = 'a')", "ARRAY[false OR true OR false] = ARRAY[key = 'a']"]
         for number in range(16):
             terms = dice.sample(others, 2) + dice.sample(true, number % 2)
@@ -81,7 +82,8 @@ class RowSecurity(Limited):
     def test_a_log_is_read_under_a_policy_that_names_the_user(self):
         routes = RELAY.replace("?maxPoll", "?mode=log&maxPoll")
         login = self.granted(routes)
-        self.cluster.sql(f"CREATE POLICY own ON outbox_x_log USING (key = current_setting('app.key', true) OR current_user = '{self.user}')")
+        self.cluster.sql(f"CREATE POLICY own ON outbox_x_log "
+                         f"USING (key = current_setting('app.key', true) OR current_user = '{self.user}')")
         self.secure("outbox_x_log")
         engine = self.running(routes, *login)
         self.insert("outbox_x_log")

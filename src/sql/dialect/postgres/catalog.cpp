@@ -113,6 +113,7 @@ UNION SELECT above FROM t JOIN (SELECT inhrelid, inhparent FROM pg_inherits
   UNION ALL SELECT refobjid, ev_class FROM pg_rewrite AS r JOIN pg_depend ON objid = r.oid
   WHERE classid = 'pg_rewrite'::regclass AND refclassid = 'pg_class'::regclass) AS e(oid, above) USING (oid))
 SELECT DISTINCT relname::text FROM t JOIN pg_class USING (oid))",
+    .reuses_numbers = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
         "WHERE table_schema NOT IN ('pg_catalog', 'information_schema') AND (table_schema, "

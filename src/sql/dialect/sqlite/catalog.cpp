@@ -71,6 +71,8 @@ constexpr CatalogSql kSqliteCatalog = {
     .checked_at_commit =
         R"(WITH t AS (SELECT name FROM sqlite_master WHERE type = 'table' AND sql LIKE '%INITIALLY%DEFERRED%')
 SELECT name FROM t UNION SELECT k."table" FROM t, pragma_foreign_key_list(t.name) AS k)",
+    .reuses_numbers =
+        "SELECT 1 FROM sqlite_master WHERE name = $1 COLLATE NOCASE AND sql NOT LIKE '%AUTOINCREMENT%'",
     .all_columns =
         "SELECT 'main', t.name, (SELECT max(name) FROM pragma_table_info(t.name) WHERE pk > 0 HAVING "
         "count(*) = 1 AND upper(max(type)) = 'INTEGER'), 'rowid' FROM sqlite_master AS t WHERE type = 'table' ORDER BY 2",
