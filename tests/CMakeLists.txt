@@ -68,6 +68,7 @@ set_tests_properties(lint_new PROPERTIES SKIP_RETURN_CODE 77 ENVIRONMENT DROM_JO
 drom_python_test(lint_selftest tools/lint_test.py)
 drom_python_test(run_tests_selftest tools/run_tests_test.py)
 drom_python_test(slices_selftest tools/slices_test.py)
+drom_python_test(start_order tools/start_order_test.py)
 drom_python_test(counts_selftest bench/peers/cost_test.py)
 drom_python_test(with_servers_selftest tests/support/with_servers_test.py)
 
