@@ -201,6 +201,10 @@ class SentOn(Case):
             with self.subTest(options):
                 self.assertEqual(self.ids(options + "&sentPolicy=delete", column, row, times=2), (2, 2))
 
+    def test_no_column_is_taken_for_a_name_in_the_statements_of_the_relay(self):
+        columns = ", ".join(f"{letter} int" for letter in "abcdefghijklmopqrstuvwxyz")
+        self.assertEqual(self.ids("idColumn=n&sentPolicy=delete", columns, "0", times=2), (2, 2))
+
     def test_an_event_that_only_one_row_can_be_keeps_its_id(self):
         for options, column, row in (("idColumn=extra&sentPolicy=delete", "extra uuid", "gen_random_uuid()"),
                                      ("idColumn=n&sentColumn=extra", "extra timestamptz", "NULL"),

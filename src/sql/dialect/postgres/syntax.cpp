@@ -139,7 +139,7 @@ constexpr Syntax kPostgres = {
     // Without the inner SELECT, a scan of the table would parse the list anew for each row.
     .in_ids = "({0} = ANY((SELECT {1}::text::bigint[])::bigint[]))",
     .ids_table = "unnest({0}::text::bigint[]) AS {1}(value)",
-    .in_texts = "(SELECT x FROM jsonb_array_elements_text({0}::text::jsonb) AS x)",
+    .in_texts = "(SELECT x FROM jsonb_array_elements_text({0}::text::jsonb) AS j(x))",
     .in_query = "= ANY (ARRAY({0}))",
     .empty_set = "'{}'",
     .unpack = "",
