@@ -160,8 +160,11 @@ Value bean(const Registry& registry, Definitions& definitions) {
   for (const std::string& type : registry.bean_types()) {
     const ConfigSpec spec = registry.bean_type(type)->spec();
     definitions.set("bean." + type, endpoint_parameters(spec));
+    List names{Value(type), Value("#class:" + type)};
+    for (const std::string& alias : registry.bean_type(type)->aliases)
+      names.insert(names.end(), {Value(alias), Value("#class:" + alias)});
     Object is_type;
-    is_type.set("enum", List{Value(type), Value("#class:" + type)});
+    is_type.set("enum", std::move(names));
     Object has_type;
     has_type.set("type", std::move(is_type));
     Object condition;

@@ -127,7 +127,9 @@ class Schema(unittest.TestCase):
 
     def test_changed_routes_get_the_verdict_of_the_load(self):
         dice, wrong, reached = random.Random(SEED), [], {"loads": 0, "unknown": 0}
-        small = [name for name, items in self.routes.items() if len(json.dumps(items)) < 3000 and self.editor.is_valid(items)]
+        # The load reads a handler only when it builds a route with it.
+        small = [name for name, items in self.routes.items()
+                 if len(json.dumps(items)) < 3000 and self.editor.is_valid(items) and any("from" in one or "route" in one for one in items)]
         for number in range(MUTANTS):
             items = copy.deepcopy(self.routes[name := dice.choice(small)])
             holder, key = dice.choice(list(entries(items)) or [({"": 0}, "")])
