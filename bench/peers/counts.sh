@@ -11,5 +11,10 @@ if [[ -z $baseline ]]; then
   baseline=$("$here/release.sh" "$(basename "${last##*/drom-}" .xz)")
 fi
 python=$("$here/../../tests/support/python_env.sh" "$here/requirements.txt")
-DROM_PROGRAM=$(readlink -f "$1") DROM_SERVERS=${DROM_SERVERS-postgres kafka} \
-  exec "$here/../../tests/support/with_servers.sh" "$python" -Bu "$here/counts.py" "${2:-}" "$(readlink -f "$baseline")"
+# The two programs run side by side. Valgrind starts one with symbols later, which has raised its count for Kafka by up to a fifth.
+program=$(mktemp)
+trap 'rm -f "$program"' EXIT
+strip -o "$program" "$1"
+chmod +x "$program"
+DROM_PROGRAM=$program DROM_SERVERS=${DROM_SERVERS-postgres kafka} \
+  "$here/../../tests/support/with_servers.sh" "$python" -Bu "$here/counts.py" "${2:-}" "$(readlink -f "$baseline")"
