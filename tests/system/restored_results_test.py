@@ -158,22 +158,35 @@ class Payload(Case):
 
 class MarkedRows(Case):
     kind = "sqlite"
+    SEND = {"to": "outbox:x"}
 
-    def ids(self, counter, *arguments):
+    def ids(self, counter, *arguments, send=SEND, more=""):
         """How many ids the two rows have that are made of equal sales. Without `arguments`, the application deletes the first sale."""
         self.sql(f"CREATE TABLE sales (n INTEGER PRIMARY KEY {counter}, payload text, sent text)")
         self.start("outbox:sales?format=mapped&table=sales&idColumn=n&payloadColumn=payload&sentColumn=sent&maxPollDelay=50",
-                   [{"removeHeaders": {"pattern": "*", "excludePattern": "outbox.eventId"}}, {"to": "outbox:x"}], *arguments)
+                   [{"removeHeaders": {"pattern": "*", "excludePattern": "outbox.eventId"}}, send], *arguments, more=more)
         for _ in range(1 if arguments else 2):
             self.sql("DELETE FROM sales")
             self.sql("INSERT INTO sales (payload) VALUES ('tea')")
             until(lambda: self.sql("SELECT 1 FROM sales WHERE sent IS NOT NULL"))
-        ids = self.column("SELECT event_id FROM outbox_x")
-        self.assertEqual(len(ids), 2)
-        return len(set(ids))
+        until_equal(lambda: self.cluster.count("outbox_x"), 2)
+        return len(set(self.column("SELECT event_id FROM outbox_x")))
 
     def test_a_number_that_the_database_gives_again_is_another_event(self):
         self.assertEqual(self.ids(""), 2)
+
+    def test_also_in_a_transaction(self):
+        self.assertEqual(self.ids("", send={"transacted": {"steps": [self.SEND]}}), 2)
+
+    def test_also_in_a_split(self):
+        self.assertEqual(self.ids("", send={"split": {"tokenize": ",", "steps": [self.SEND]}}), 2)
+
+    def test_also_in_a_saga(self):
+        self.assertEqual(self.ids("", send={"saga": {"steps": [self.SEND]}}), 2)
+
+    def test_also_in_a_dead_letter_channel(self):
+        channel = "- errorHandler: { deadLetterChannel: { deadLetterUri: 'outbox:x' } }"
+        self.assertEqual(self.ids("", send={"validate": {"simple": "${body} == 'rum'"}}, more=channel), 2)
 
     def test_a_repeat_keeps_its_id_where_numbers_only_rise(self):
         self.assertEqual(self.ids("AUTOINCREMENT", "--fail-once", "outbox.sent"), 1)
