@@ -1,7 +1,6 @@
 #include "outbox/table/foreign_table.hpp"
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/letter_case.hpp"
 #include "base/text.hpp"
@@ -176,11 +175,11 @@ std::string find_traceparent(std::string_view text) {
 bool names_one_event(const List& columns) {
   constexpr ptrdiff_t kUuidDigits = 32;
   constexpr size_t kRandomIdMin = 24;
-  const auto is_hex = [](unsigned char c) { return std::isxdigit(c) != 0; };
+  const auto is_hex = [](char c) { return hex_digit(c) >= 0; };
   const auto is_letter = [](char c) { return small_letter(c) != capital_letter(c); };
   const std::string_view id = columns[kColEventId].raw();
   const ptrdiff_t letters = std::ranges::count_if(id, is_letter);
-  const ptrdiff_t digits = std::ranges::count_if(id, [](char c) { return c >= '0' && c <= '9'; });
+  const ptrdiff_t digits = std::ranges::count_if(id, is_digit);
   if (letters > 0 && letters + digits == std::ssize(id) && id.size() >= kRandomIdMin) return true;
   if (std::ranges::count_if(id, is_hex) == kUuidDigits &&
       std::ranges::count(id, '-') + kUuidDigits == std::ssize(id))
