@@ -219,8 +219,10 @@ std::vector<OptionSpec> relay_part() {
        .values = {"compare", "same", "new"}},
       {.name = "jsonPayload",
        .type = OptionType::enumeration,
-       .doc = "The body of an event whose payload column has the PostgreSQL type json or jsonb. "
-              "Without the option it is the document, and for tenants the text.",
+       .doc =
+           "The body of an event whose payload column has the PostgreSQL type json or jsonb. "
+           "Without the option it is the document, which also serves as its text in tests and in "
+           "formats for bytes, and for tenants the text.",
        .example = "text",
        .values = {"document", "text"}},
       {.name = "retryDead",
@@ -249,7 +251,8 @@ std::vector<OptionSpec> relay_part() {
        .doc =
            "How many events may be on their way through the route at once, each of another key. "
            "Without it a route that only sends to a broker at its end works on 512, and on up to "
-           "2000 small ones while the broker takes as many in 100 ms.",
+           "2000 small ones while the broker takes as many in 100 ms. A route that only runs sql: "
+           "steps then takes the events without a key one after the other.",
        .fallback = "64",
        .minimum = 1,
        .maximum = 10000},
