@@ -3,8 +3,7 @@
 // the same settings for sending and an endless read-ahead. Promises: 70 % of the bare loop in
 // batches of up to 10,000 records, 50 % record by record, 10 % with 1,000 keys, of which the engine
 // never has two records of one under way, and 10 % with a single key in transactions of up to 2,000
-// records. With the argument `singles` it prints only the rates of engine and bare loop record by
-// record, a line for each round.
+// records. In turns (bare/turns.hpp) it measures only record by record.
 #ifdef DROM_KAFKA
 #include <librdkafka/rdkafka.h>
 
@@ -15,6 +14,7 @@
 #include <map>
 
 #include "bare/stores.hpp"
+#include "bare/turns.hpp"
 #include "connectors/kafka/test/kafka_admin.hpp"
 #include "observe/counters.hpp"
 
@@ -250,10 +250,7 @@ bool bench(bool only_singles) {
   };
   if (only_singles) {
     with_bare(kIn);  // warms the broker
-    for (size_t round = 0; round < rounds(); ++round) {
-      const double engine = with_route(kIn, Mode::singles);
-      std::printf("%f %f\n", engine, with_bare(kIn));
-    }
+    take_turns([&] { return with_route(kIn, Mode::singles); }, [&] { return with_bare(kIn); });
     testing::delete_kafka_topic(brokers(), kIn);
     return true;
   }
@@ -279,7 +276,7 @@ bool bench(bool only_singles) {
 }  // namespace drom::bench
 
 int main(int argc, char** argv) {
-  return drom::bench::bench(argc > 1 && std::string_view(argv[1]) == "singles") ? 0 : 1;
+  return drom::bench::bench(drom::bench::takes_turns(argc, argv)) ? 0 : 1;
 }
 #else
 int main() { return 0; }

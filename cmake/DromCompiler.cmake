@@ -10,6 +10,11 @@ endif()
 # No machine path in a binary: __FILE__ and debug lines are relative to the repository.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 
+# A profile names a static function by its file, and the unity files of two builds lie in different folders.
+if(CMAKE_CXX_FLAGS MATCHES "-fprofile-(generate|use)" AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  add_compile_options(-mllvm=-static-func-full-module-prefix=false)
+endif()
+
 # The same results as on x86-64. On ARM a char is unsigned, and the compiler would fuse a * b + c into one rounding.
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   add_compile_options(-fsigned-char -ffp-contract=off)

@@ -21,17 +21,19 @@ take_architecture() {
   done
 }
 
-# This machine's release and architecture are packaged from build/release, each other pair in a system of its own.
+# This machine's release and architecture are packaged here, each other pair in a system of its own. A cross build is not trained.
 verb_package() {
-  local release target words system
+  local release target words system preset=tuned
   take_architecture "$@"
   . packaging/roots.sh
   for release in ${words[*]:-12 13}; do
     [[ -n ${codenames[$release]:-} ]] || fail "no package for '$release': expected Debian 12 or 13, and amd64 or arm64"
     if [[ $release == "$debian" && $target == "$architecture" ]]; then
       need "${build_packages[@]}" dpkg-dev patchelf python3 tdsodbc
-      compile release drom_exe drom_eager drom_builders
-      packaging/package.sh build/release build/package
+      [[ $architecture == "$(dpkg --print-architecture)" ]] || preset=release
+      if [[ $preset == tuned ]]; then tuned_program; fi
+      compile "$preset" drom_exe drom_eager drom_builders
+      packaging/package.sh "build/$preset" build/package
     else
       need_roots "the package for Debian $release on $target"
       system=$(system_of "$release" "$target")

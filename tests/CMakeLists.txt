@@ -70,6 +70,7 @@ drom_python_test(run_tests_selftest tools/run_tests_test.py)
 drom_python_test(slices_selftest tools/slices_test.py)
 drom_python_test(start_order tools/start_order_test.py)
 drom_python_test(counts_selftest bench/peers/cost_test.py)
+drom_python_test(races_selftest bench/peers/results_test.py)
 drom_python_test(with_servers_selftest tests/support/with_servers_test.py)
 
 # Route tests as users write them, by the command that users have. Those of src/.../NAME/test are routes.NAME.

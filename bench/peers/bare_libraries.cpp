@@ -153,7 +153,7 @@ int main(int count, char** arguments) {
   std::chrono::duration<double> took{};
   double runs = 0;
   std::string result;
-  for (; took.count() < 1; took = std::chrono::steady_clock::now() - start)
+  for (; took.count() < 0.3; took = std::chrono::steady_clock::now() - start)
     for (int i = 0; i < 100; ++i, ++runs) result = work(input);
   std::cout << runs / took.count() << "\n" << result;
 }

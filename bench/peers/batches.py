@@ -1,5 +1,4 @@
 """Routes that are written for one message, beside what batches reach. The clock runs as in brokers.py."""
-import subprocess
 import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
@@ -9,7 +8,7 @@ from pathlib import Path
 import flows
 from channels import KEYS
 from flows import BATCH, Database, Flow, OnMariaDb, OnPostgres
-from programs import LATER_RELEASE, MARIADB, RELEASE, Program, beside_drom, camel, drom, java, release
+from programs import MARIADB, Program, camel, drom, java, paired_rates
 from results import SCALE, Race
 
 Side = Iterator[Callable[[], float]]  # yields what measures a round, and checks the output after the last
@@ -110,26 +109,14 @@ def file(streaming: bool) -> Iterator[Race]:
                 running(drom, flows.csv_inserts(OnPostgres(), streaming), 50_000), bare_postgres(keys=0))
 
 
-def poll() -> Iterator[Race]:
-    return race("a polled table to Kafka, rows/s", f"release {LATER_RELEASE}", 15,
-                running(drom, flows.polled(OnPostgres(), batch=True), 30_000),
-                running(partial(release, commit=LATER_RELEASE), flows.polled(OnPostgres()), 3000, 3000))
-
-
 def computed_topic() -> Iterator[Race]:
     return race("Kafka to three topics by toD, records/s", "to", 0.5,
                 running(drom, flows.forward(computed=True), 150_000), running(drom, flows.forward(), 150_000))
 
 
-def claim_step() -> Iterator[Race]:
-    # The pause of an idle relay must be over when its backlog has been written.
-    return race("the claim relay into a plain step, rows/s", f"release {RELEASE}", 1,
-                *(running(start, flows.claimed(OnPostgres(), start, options="&maxPollDelay=100"), 100_000) for start in (drom, release)))
-
-
 def one_by_one() -> Iterator[Race]:
-    rates = [float(word) for word in subprocess.check_output([beside_drom("kafka_forward_bench"), "singles"]).split()]
-    yield Race("Kafka to Kafka one by one, records/s", "librdkafka", 0.5, ours=rates[::2], theirs=rates[1::2])
+    with paired_rates("kafka_forward_bench") as sides:
+        yield Race("Kafka to Kafka one by one, records/s", "librdkafka", 0.5).run(*sides)
 
 
 RACES: dict[str, Callable[[], Iterator[Race]]] = {
@@ -139,8 +126,6 @@ RACES: dict[str, Callable[[], Iterator[Race]]] = {
     "envelopes": envelopes,
     "file-insert": partial(file, False),
     "file-stream": partial(file, True),
-    "poll": poll,
     "tod": computed_topic,
-    "claim-step": claim_step,
     "one-by-one": one_by_one,
 }

@@ -11,10 +11,10 @@ import documents
 import psycopg  # type: ignore[import-not-found]
 from channels import PREFETCH, Outbox, Queue, Record, Topic, kafka, plain, rabbit
 from confluent_kafka import OFFSET_END  # type: ignore[import-not-found]
-from programs import DEBEZIUM, RELEASE, SPRING, Program, camel, drom, filled, free_port, java, new_file, release
-from results import ROUNDS, SCALE, Race, require_equal
+from programs import DEBEZIUM, SPRING, Program, camel, drom, filled, free_port, java, new_file
+from results import SCALE, Race, require_equal
 
-SAMPLE = 2000
+SAMPLE, COMMITS = 2000, 300
 JQ = ('- setBody: { jq: "{id, customer, total: (.items | map(.n * .price) | add), bulk: [.items[] | select(.n > 7) | .sku]}" }\n'
       "        - marshal: { json: {} }")
 
@@ -34,7 +34,7 @@ class Mover:
         self.program.thaw()
         self.program.wait_until(lambda: self.target.count() >= expected)
         seconds = time.perf_counter() - start
-        time.sleep(0.5)  # its last marks and acknowledgements
+        time.sleep(0.3)  # its last marks and acknowledgements
         require_equal("messages that have arrived", self.target.count(), expected)
         return backlog / seconds
 
@@ -72,6 +72,11 @@ def relay(start: Callable[..., Program], mode: str, target: Topic | Queue, datab
 
 
 def forwarders() -> Iterator[Race]:
+    def rate(mover: Mover) -> float:
+        assert isinstance(mover.target, Queue)
+        mover.target.channel.queue_purge(mover.target.name)
+        return mover.rate(30_000)
+
     queues = [Queue() for _ in range(5)]
     route = filled("rabbit.yaml", address=address(), source=queues[0].name, target=queues[1].name, prefetch=PREFETCH)
     ours = Mover(drom(route), *queues[:2])
@@ -81,24 +86,17 @@ def forwarders() -> Iterator[Race]:
         require_equal("RabbitMQ", ours.sample(), theirs.sample())
         theirs.rate(150_000)
         forward = Race("RabbitMQ to RabbitMQ, messages/s", "Spring AMQP in batches", 1.1)
-        outbox = Race("outbox to RabbitMQ, rows/s", "our RabbitMQ to RabbitMQ", 0.8, theirs=forward.ours)
+        yield forward.run(partial(rate, ours), partial(rate, theirs))
         relayed = relay(drom, "claim", queues[4])
         with relayed.program:
             require_equal("outbox to RabbitMQ", relayed.sample(), sorted((b"", plain(n).encode()) for n in range(SAMPLE)))
-            for _ in range(ROUNDS):
-                for mover, rates in ((ours, forward.ours), (theirs, forward.theirs), (relayed, outbox.ours)):
-                    assert isinstance(mover.target, Queue)
-                    mover.target.channel.queue_purge(mover.target.name)
-                    rates.append(mover.rate(50_000))
-        yield from (forward, outbox)
+            yield Race("outbox to RabbitMQ, rows/s", "our RabbitMQ to RabbitMQ", 0.8).run(partial(rate, relayed), partial(rate, ours))
 
 
 def debezium() -> Mover:
     outbox, topic = Outbox("outbox"), Topic()
-    # The columns of our own table, since the server decodes each of them.
-    outbox.run("""CREATE TABLE outbox (id bigserial PRIMARY KEY, event_id text DEFAULT gen_random_uuid()::text, key text, type text,
-        payload text, payload_bytes bytea, headers text, created_at timestamptz DEFAULT now(), available_at timestamptz,
-        expires_at timestamptz)""")
+    # Its best case: only the columns that its EventRouter needs.
+    outbox.run("CREATE TABLE outbox (event_id uuid PRIMARY KEY DEFAULT gen_random_uuid(), key text, type text, payload text)")
     port = psycopg.conninfo.conninfo_to_dict(outbox.url)["port"]
     offsets = new_file(".offsets")
     offsets.unlink()
@@ -117,7 +115,7 @@ def median_latency(mover: Mover) -> float:
 
     def write() -> None:
         with psycopg.connect(outbox.url, autocommit=True) as db:
-            for number in range(1000):
+            for number in range(COMMITS):
                 time.sleep(max(0.0, start + number / 500 - time.perf_counter()))
                 db.execute(f"INSERT INTO {outbox.table} (key, payload) VALUES (%s, %s)", (str(number), json.dumps(time.perf_counter())))
 
@@ -125,36 +123,37 @@ def median_latency(mover: Mover) -> float:
     start = time.perf_counter()
     writer = threading.Thread(target=write)
     writer.start()
-    while len(delays) < 1000 and (message := reader.poll(5)) is not None:
+    while len(delays) < COMMITS and (message := reader.poll(5)) is not None:
         delays.append(time.perf_counter() - float(message.value() or "nan"))
     writer.join()
     reader.close()
-    require_equal("records that have arrived", len(delays), 1000)
+    require_equal("records that have arrived", len(delays), COMMITS)
     return 1000 * statistics.median(delays)
 
 
 def outbox_to_kafka() -> Iterator[Race]:
+    def alone(measure: Callable[[], float]) -> float:
+        """An idle Debezium polls and compiles, which would slow our turns."""
+        with theirs.program.turn():
+            time.sleep(0.2)
+            return measure()
+
     theirs = debezium()
     with theirs.program:
         expected = theirs.sample()
         for _ in range(3):
             theirs.rate(250_000)
+        theirs.program.freeze()
         for mode, target in (("claim", 1.3), ("log", 2.5), ("cdc", 1.6)):
             ours = relay(drom, mode, Topic())
             with ours.program:
                 require_equal(f"outbox in mode {mode}", ours.sample(), expected)
                 yield Race(f"outbox to Kafka in mode {mode}, rows/s", "Debezium", target).run(
-                    partial(ours.rate, 100_000), partial(theirs.rate, 100_000))
+                    partial(ours.rate, 100_000), partial(alone, partial(theirs.rate, 100_000)))
                 peaks = [mover.program.megabytes("VmHWM") for mover in (ours, theirs)]
                 yield Race(f"peak memory in mode {mode}, MB", "Debezium", 6, True, peaks[:1], peaks[1:])
-
-
-def latency() -> Iterator[Race]:
-    for mode in ("claim", "log", "cdc"):
-        ours, earlier = relay(drom, mode, Topic()), relay(release, mode, Topic())
-        with ours.program, earlier.program:
-            yield Race(f"commit to Kafka in mode {mode}, median ms", f"release {RELEASE}", 0.9, True).run(
-                partial(median_latency, ours), partial(median_latency, earlier))
+                yield Race(f"commit to Kafka in mode {mode}, median ms", "Debezium", None, True).run(
+                    partial(median_latency, ours), partial(alone, partial(median_latency, theirs)))
 
 
 RACES: dict[str, Callable[[], Iterator[Race]]] = {
@@ -162,5 +161,4 @@ RACES: dict[str, Callable[[], Iterator[Race]]] = {
     "kafka-jq": partial(kafka_to_kafka, "Kafka to Kafka with a jq step", 6, JQ, lambda n: documents.order_json(str(n)), 150_000),
     "rabbitmq": forwarders,
     "outbox": outbox_to_kafka,
-    "latency": latency,
 }

@@ -1,4 +1,4 @@
-"""Requests that commit: the quickstart beside its bare statements, and sagas beside an earlier release."""
+"""Requests that commit: the quickstart beside its bare statements, and the rate of sagas."""
 import os
 import re
 import sqlite3
@@ -11,17 +11,21 @@ from functools import partial
 from pathlib import Path
 
 import psycopg  # type: ignore[import-not-found]
-from programs import RELEASE, Program, drom, filled, free_port, new_file, release
+from programs import Program, drom, filled, free_port, new_file
 from results import Race, require_equal
 from web import TURN, load, serve, wait_for_port
 
 ORDER = '{"customer":"ada","item":"tea"}'
-# What an order cannot do without, in two transactions. Reading and marking the event are left out.
-STATEMENTS = (
-    "BEGIN", "INSERT INTO orders (customer, item) VALUES ('ada', 'tea') RETURNING id",
-    f"INSERT INTO outbox_orders (key, type, payload) VALUES ('7', 'order.created', '{ORDER}')", "COMMIT",
-    "BEGIN", "INSERT INTO drom_inbox (consumer, message_id) VALUES ('shipping', {uuid}) ON CONFLICT DO NOTHING",
-    "INSERT INTO shipments VALUES (7, 'tea')", "COMMIT")
+SHARING = 32  # orders in a commit
+
+
+def statements(count: int, new_id: str) -> list[str]:
+    """What that many orders cannot do without, in two transactions. Reading and marking the events are left out."""
+    accept = ["INSERT INTO orders (customer, item) VALUES ('ada', 'tea') RETURNING id",
+              f"INSERT INTO outbox_orders (key, type, payload) VALUES ('7', 'order.created', '{ORDER}')"]
+    ship = [f"INSERT INTO drom_inbox (consumer, message_id) VALUES ('shipping', {new_id}) ON CONFLICT DO NOTHING",
+            "INSERT INTO shipments VALUES (7, 'tea')"]
+    return ["BEGIN", *accept * count, "COMMIT", "BEGIN", *ship * count, "COMMIT"]
 
 
 class Sqlite:
@@ -35,15 +39,15 @@ class Sqlite:
         with closing(sqlite3.connect(self.file)) as db:
             return int(db.execute(query).fetchone()[0])
 
-    def bare_rate(self) -> float:
-        statements = [text.replace("{uuid}", "hex(randomblob(18))") for text in STATEMENTS]
+    def bare_rate(self, sharing: int, _pipelined: bool) -> float:
+        script = statements(sharing, "hex(randomblob(18))")
         with closing(sqlite3.connect(self.file, isolation_level=None)) as db:
             db.execute("PRAGMA synchronous = FULL")
             orders, start = 0, time.perf_counter()
             while time.perf_counter() - start < TURN:
-                for statement in statements:
+                for statement in script:
                     db.execute(statement).fetchall()
-                orders += 1
+                orders += sharing
             return orders / (time.perf_counter() - start)
 
 
@@ -66,28 +70,37 @@ class Postgres:
     def number(self, query: str) -> int:
         return self.run(query)[0][0]
 
-    def bare_rate(self) -> float:
-        script = new_file(".sql", ";\n".join(STATEMENTS).replace("{uuid}", "gen_random_uuid()::text").replace('":"', '": "') + ";")
+    def bare_rate(self, sharing: int, pipelined: bool) -> float:
+        text = ";\n".join(statements(sharing, "gen_random_uuid()::text")).replace('":"', '": "') + ";"
+        script = new_file(".sql", f"\\startpipeline\n{text}\n\\endpipeline" if pipelined else text)
         said = subprocess.check_output(["pgbench", "-n", "-Mprepared", "-c10", f"-T{TURN}", "-f", script, self.url], text=True)
-        return float(re.findall(r"tps = ([\d.]+)", said)[0])
+        return sharing * float(re.findall(r"tps = ([\d.]+)", said)[0])
 
 
 Store = Callable[[], Sqlite | Postgres]
 
 
-def started(start: Callable[..., Program], port: int, *files: Path) -> Program:
+def started(start: Callable[..., Program], port: int, *files: str | Path) -> Program:
     program = serve(start, port, *files)
     wait_for_port(program, port)
     return program
 
 
-def order_rate(store: Store, run: Callable[..., Program] = drom, check: Callable[[], None] = lambda: None) -> float:
+def quickstart(batch: bool = False) -> tuple[str | Path, ...]:
+    """With `batch`, as in examples/quickstart. Without, every release runs it."""
+    if not batch:
+        return (filled("orders.yaml", accepted="", shipped=""),)
+    return filled("orders.yaml", accepted="batch: 64", shipped="batch: 500"), "-D", "drom.defaults=0.5"
+
+
+def order_rate(store: Store, run: Callable[..., Program] = drom, check: Callable[[], None] = lambda: None, batch: bool = False,
+               connections: int = 64) -> float:
     """From the first request to the last shipment. `check` is called before the program ends."""
     db, port = store(), free_port()
-    with started(run, port, db.bean, filled("orders.yaml")) as program:
+    with started(run, port, db.bean, *quickstart(batch)) as program:
         start = time.perf_counter()
-        load(port, "/orders", 64, TURN, ORDER)
-        program.wait_until(lambda: db.number("SELECT (SELECT count(*) FROM orders) - (SELECT count(*) FROM shipments)") <= 0, 0.05)
+        load(port, "/orders", connections, TURN, ORDER)
+        program.wait_until(lambda: db.number("SELECT (SELECT count(*) FROM orders) - (SELECT count(*) FROM shipments)") <= 0, 0.01)
         seconds = time.perf_counter() - start
         check()
     shipped = db.number("SELECT count(*) FROM shipments")
@@ -95,11 +108,11 @@ def order_rate(store: Store, run: Callable[..., Program] = drom, check: Callable
     return shipped / seconds
 
 
-def bare_order_rate(store: Store) -> float:
+def bare_order_rate(store: Store, sharing: int = 1, pipelined: bool = False) -> float:
     db = store()
-    with started(drom, free_port(), db.bean, filled("orders.yaml")):  # creates the tables
+    with started(drom, free_port(), db.bean, *quickstart()):  # creates the tables
         pass
-    return db.bare_rate()
+    return db.bare_rate(sharing, pipelined)
 
 
 def saga_rate(start: Callable[..., Program], store: Store) -> float:
@@ -112,18 +125,19 @@ def saga_rate(start: Callable[..., Program], store: Store) -> float:
 
 
 def orders(name: str, store: Store, target: float) -> Iterator[Race]:
-    yield Race(f"quickstart on {name}, orders/s", "its bare statements", target).run(
+    yield Race(f"quickstart without batch on {name}, orders/s", "its bare statements", target).run(
         partial(order_rate, store), partial(bare_order_rate, store))
 
 
-def sagas(name: str, store: Store, target: float) -> Iterator[Race]:
-    yield Race(f"64 sagas at once on {name}, sagas/s", f"release {RELEASE}", target).run(
-        partial(saga_rate, drom, store), partial(saga_rate, release, store))
+def batched_orders(name: str, store: Store, peer: str, target: float | None, pipelined: bool = False) -> Iterator[Race]:
+    yield Race(f"quickstart on {name}, orders/s", peer, target).run(
+        partial(order_rate, store, batch=True), partial(bare_order_rate, store, SHARING, pipelined))
 
 
 RACES: dict[str, Callable[[], Iterator[Race]]] = {
+    "quickstart-sqlite": partial(batched_orders, "SQLite", Sqlite, f"its bare statements, {SHARING} in a commit", 0.75),
+    "quickstart-postgres": partial(batched_orders, "PostgreSQL", Postgres, f"its bare statements, {SHARING} in a commit", 0.75),
+    "quickstart-pipeline": partial(batched_orders, "PostgreSQL", Postgres, "the same in one round trip", None, pipelined=True),
     "orders-sqlite": partial(orders, "SQLite", Sqlite, 2),
     "orders-postgres": partial(orders, "PostgreSQL", Postgres, 1.1),
-    "sagas-sqlite": partial(sagas, "SQLite", Sqlite, 0.9),
-    "sagas-postgres": partial(sagas, "PostgreSQL", Postgres, 1.25),
 }

@@ -8,8 +8,7 @@ from functools import partial
 import psycopg  # type: ignore[import-not-found]
 from brokers import relay
 from channels import Outbox, Topic
-from commits import Postgres, order_rate, saga_rate
-from programs import RELEASE, drom, filled, free_port, proxy, release
+from programs import drom, filled, free_port, proxy
 from results import Race
 from web import serve, wait_for_port
 
@@ -21,20 +20,6 @@ def far_database(round_trip_ms: int = ROUND_TRIP_MS) -> Iterator[int]:
     port = free_port()
     with proxy(port, int(psycopg.conninfo.conninfo_to_dict(os.environ["DROM_TEST_POSTGRES"])["port"]), round_trip_ms):
         yield port
-
-
-def orders() -> Iterator[Race]:
-    with far_database() as port:
-        store = partial(Postgres, port)
-        yield Race("quickstart with 2 ms to PostgreSQL, orders/s", f"release {RELEASE}", 1.3).run(
-            partial(order_rate, store), partial(order_rate, store, release))
-
-
-def sagas() -> Iterator[Race]:
-    with far_database() as port:
-        store = partial(Postgres, port)
-        yield Race("64 sagas at once with 2 ms to PostgreSQL, sagas/s", f"release {RELEASE}", 1.6).run(
-            partial(saga_rate, drom, store), partial(saga_rate, release, store))
 
 
 def relay_rate(round_trip_ms: int) -> float:
@@ -54,7 +39,7 @@ def far_relay() -> Iterator[Race]:
 
 
 def slow_target_rate(processes: int, port: int) -> float:
-    outbox, rows = Outbox("outbox_orders"), 3000 * processes
+    outbox, rows = Outbox("outbox_orders"), 1500 * processes
     outbox.bean.write_text(outbox.bean.read_text().partition("        init:")[0])
     route = filled("relay.yaml", mode="claim", to=f"http://127.0.0.1:{port}/slow")
     with ExitStack() as stack:
@@ -78,5 +63,4 @@ def four_relays() -> Iterator[Race]:
             partial(slow_target_rate, 4, port), partial(slow_target_rate, 1, port))
 
 
-RACES: dict[str, Callable[[], Iterator[Race]]] = {
-    "far-orders": orders, "far-sagas": sagas, "far-relay": far_relay, "four-relays": four_relays}
+RACES: dict[str, Callable[[], Iterator[Race]]] = {"far-relay": far_relay, "four-relays": four_relays}

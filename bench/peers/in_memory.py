@@ -7,10 +7,10 @@ from functools import partial
 from itertools import pairwise
 
 import documents
-from programs import HERE, Program, camel, drom, filled
+from programs import HERE, RELEASE, Program, camel, drom, filled, release
 from results import SCALE, Race, require_equal
 
-WARM_UP, TURN = 15 * SCALE, 1.5
+WARM_UP, TURN = 15 * SCALE, 0.3
 SUM_IN_LUA = 'lua: "local sum = 0; for _, item in ipairs(body.items) do sum = sum + item.n * item.price end; return sum"'
 SUM_IN_GROOVY = 'groovy: "def sum = 0; for (item in body.items) { sum += item.n * item.price }; return sum"'
 SPLIT = '- split: { simple: "${body[items]}", steps: [{ setHeader: { name: sku, simple: "${body[sku]}" } }] }'
@@ -35,27 +35,28 @@ def rate(program: Program, exchanges: int, seconds: float) -> float:
 
 
 def race(title: str, target: float, route: str, hundreds: int, body: str, ours: str = "", theirs: str = "",
-         peer: str = "Camel") -> Iterator[Race]:
+         peer: str = "Camel", beside_release: bool = False) -> Iterator[Race]:
     passes = filled("passes.yaml", hundred=list(range(100)), hundreds=list(range(hundreds)))
     results = []
-    with camel(passes, filled(route, body=json.dumps(body), step=theirs)) as jvm:
-        results.append(jvm.wait_for_line("result: ")[1].partition("result: ")[2])
-        rate(jvm, 1, WARM_UP)
+    start, step = (release, ours) if beside_release else (camel, theirs)
+    with start(passes, filled(route, body=json.dumps(body), step=step)) as other:
+        results.append(other.wait_for_line("result: ")[1].partition("result: ")[2])
+        rate(other, 1, TURN if beside_release else WARM_UP)
         with drom(passes, filled(route, body=json.dumps(body), step=ours)) as native:
             results.append(native.wait_for_line("result: ")[1].partition("result: ")[2])
             require_equal(title, *results)
             native.freeze()
-            yield Race(f"{title}, exchanges/s", peer, target).run(
-                partial(rate, native, 100 * hundreds, TURN), partial(rate, jvm, 100 * hundreds, TURN))
+            yield Race(f"{title}, exchanges/s", RELEASE if beside_release else peer, None if beside_release else target).run(
+                partial(rate, native, 100 * hundreds, TURN), partial(rate, other, 100 * hundreds, TURN))
 
 
-def jq_race(title: str, hundreds: int, body: str, program: str, target: float = 2) -> Iterator[Race]:
+def jq_race(title: str, hundreds: int, body: str, program: str, target: float = 2, beside_release: bool = False) -> Iterator[Race]:
     step = f"- setBody: {{ jq: {json.dumps(program)} }}"
-    return race(title, target, "jq.yaml", hundreds, body, step, step)
+    return race(title, target, "jq.yaml", hundreds, body, step, step, beside_release=beside_release)
 
 
 ORDER = documents.order_json("${body}")
-RACES: dict[str, Callable[[], Iterator[Race]]] = {
+RACES: dict[str, Callable[..., Iterator[Race]]] = {
     "json": partial(race, "ten steps on JSON", 4, "json.yaml", 100, documents.invoice_json()),
     "split": partial(race, "the same with a split", 5, "json.yaml", 100, documents.invoice_json(), SPLIT, SPLIT),
     "jsonpath": partial(race, "jsonpath", 3, "jsonpath.yaml", 50, ORDER),

@@ -13,6 +13,7 @@ import commits
 import distance
 import in_memory
 import libraries
+import releases
 import tables
 import watching
 import web
@@ -23,16 +24,17 @@ RACES = {**in_memory.RACES, **libraries.RACES, **web.RACES, **commits.RACES, **b
 
 
 def main() -> int:
-    wanted = [name for name in RACES if re.search(sys.argv[1] if sys.argv[1:] else "", name)]
+    races = RACES | releases.RACES if "release" in "".join(sys.argv[1:]) else RACES
+    wanted = [name for name in races if re.search(sys.argv[1] if sys.argv[1:] else "", name)]
     if not wanted:
-        sys.exit(f"bench: nothing matches '{sys.argv[1]}'; the workloads are {', '.join(RACES)}")
+        sys.exit(f"bench: nothing matches '{sys.argv[1]}'; the workloads are {', '.join(RACES | releases.RACES)}")
     record = Path(os.environ["DROM_PROGRAM"]).parent.parent / "peers.json"
     latest = json.loads(record.read_text()) if record.exists() else {}  # so that the chart keeps what is not run again
     missed = False
     print(HEADER)
     for name in wanted:
         latest[name] = []
-        for race in RACES[name]():
+        for race in races[name]():
             print(race.row())
             missed |= race.missed()
             latest[name].append(asdict(race))

@@ -8,12 +8,12 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 from typing import Self
 
 HERE = Path(__file__).resolve().parent
-LATER_RELEASE, RELEASE = "2d98cc42", "ac2d4bcd"
+RELEASE = "0.4.0"
 SCRATCH = tempfile.TemporaryDirectory(prefix="drom-peers.")
 
 LOGGER = "org.slf4j:slf4j-simple:2.0.17"
@@ -116,14 +116,26 @@ def beside_drom(name: str) -> Path:
     return Path(os.environ["DROM_PROGRAM"]).with_name(name)
 
 
+@contextmanager
+def paired_rates(name: str) -> Iterator[tuple[Callable[[], float], Callable[[], float]]]:
+    """For a program of bench/ that measures its route or its bare loop on request (bare/turns.hpp)."""
+    def rate(side: str) -> float:
+        assert program.stdin and program.stdout
+        print(side, file=program.stdin, flush=True)
+        return float(program.stdout.readline())
+
+    with subprocess.Popen([beside_drom(name), "turns"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as program:
+        yield partial(rate, "route"), partial(rate, "bare")
+
+
 def proxy(port: int, server_port: int, round_trip_ms: int) -> Program:
     program = Program(beside_drom("drom_proxy"), str(port), str(server_port), str(round_trip_ms // 2))
     program.wait_for_line("listening")
     return program
 
 
-def release(*arguments: str | Path, commit: str = RELEASE) -> Program:
-    return Program(output_of(HERE / "release.sh", commit), "run", *arguments)
+def release(*arguments: str | Path) -> Program:
+    return Program(output_of(HERE / "release.sh", RELEASE), "run", *arguments)
 
 
 def jdk(tool: str) -> str:

@@ -1,6 +1,5 @@
-"""What it costs to watch: everything off beside the last program without it, spans, history, and pages of dead letters."""
+"""What it costs to watch: spans, history, and pages of dead letters."""
 import http.server
-import json
 import re
 import sqlite3
 import statistics
@@ -10,21 +9,13 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from functools import partial
-from pathlib import Path
 
-import documents
-from commits import Sqlite, order_rate
-from in_memory import rate
-from programs import HERE, Program, drom, filled, free_port, output_of
+from commits import Sqlite, order_rate, quickstart
+from programs import Program, drom, free_port
 from results import Race, require_equal
 from web import serve
 
-BEFORE = "ce9a92ac"
 TOKEN = "a-token-for-the-benchmark"
-
-
-def before(*arguments: str | Path) -> Program:
-    return Program(output_of(HERE / "release.sh", BEFORE), "run", *arguments)
 
 
 def with_options(*options: str, variables: tuple[str, ...] = ()) -> Callable[..., Program]:
@@ -70,19 +61,6 @@ def rate_without_drops(*options: str, variables: tuple[str, ...] = ()) -> float:
     return order_rate(Sqlite, with_options("--management-port", str(port), *options, variables=variables), check)
 
 
-def off() -> Iterator[Race]:
-    files = (filled("passes.yaml", hundred=list(range(100)), hundreds=list(range(100))),
-             filled("json.yaml", body=json.dumps(documents.invoice_json()), step=""))
-    with drom(*files) as ours, before(*files) as theirs:
-        for program in (ours, theirs):
-            program.wait_for_line("result: ")
-            program.freeze()
-        yield Race("ten steps with everything off, exchanges/s", f"commit {BEFORE}", 0.98).run(
-            partial(rate, ours, 10_000, 1.5), partial(rate, theirs, 10_000, 1.5))
-    yield Race("quickstart with everything off, orders/s", f"commit {BEFORE}", 0.98).run(
-        partial(order_rate, Sqlite), partial(order_rate, Sqlite, before))
-
-
 def spans() -> Iterator[Race]:
     with collector() as address:
         yield Race("quickstart with all spans, orders/s", "everything off", 0.85).run(
@@ -108,7 +86,7 @@ def dead_rows(count: int) -> Iterator[Callable[[], float]]:
             page(port, "api/v1/" + path)
         return (time.perf_counter() - start) * 1000
 
-    with serve(options, free_port(), db.bean, filled("orders.yaml")) as program:
+    with serve(options, free_port(), db.bean, *quickstart()) as program:
         program.wait_for_line("http listening")
         with closing(sqlite3.connect(db.file)) as file, file:
             file.executemany("INSERT INTO outbox_orders (key, payload, status, last_error) VALUES (?, '{}', 'dead', ?)",
@@ -121,4 +99,4 @@ def pages() -> Iterator[Race]:
         yield Race("pages with a million dead rows, ms", "a thousand", 0.9, less_is_better=True).run(many, few)
 
 
-RACES: dict[str, Callable[[], Iterator[Race]]] = {"watch-off": off, "watch-spans": spans, "watch-history": history, "watch-pages": pages}
+RACES: dict[str, Callable[[], Iterator[Race]]] = {"watch-spans": spans, "watch-history": history, "watch-pages": pages}

@@ -1,4 +1,4 @@
-"""Start, memory and HTTP beside Camel, and two threads beside one. The load comes from wrk."""
+"""Start, memory and HTTP beside Camel, two threads beside one, and the client beside Beast. The load comes from wrk."""
 import json
 import re
 import socket
@@ -10,10 +10,10 @@ from functools import partial
 from pathlib import Path
 
 import documents
-from programs import Program, camel, drom, filled, free_port, new_file
-from results import ROUNDS, SCALE, Race, require_equal
+from programs import Program, camel, drom, filled, free_port, new_file, paired_rates
+from results import SCALE, Race, require_equal
 
-TURN = 3
+TURN = 1  # seconds; wrk knows no shorter run
 
 
 def serve(start: Callable[..., Program], port: int, *arguments: str | Path) -> Program:
@@ -47,19 +47,17 @@ def load(port: int, path: str, connections: int, seconds: float, body: str = "")
 
 
 def start_and_memory() -> Iterator[Race]:
-    took = Race("start to the first message, ms", "Camel", 100, less_is_better=True)
+    def took(start: Callable[..., Program], sizes: list[float]) -> float:
+        with start(filled("start.yaml")) as program:
+            arrival = program.wait_for_line("first message")[0]
+            time.sleep(0.3)
+            sizes.append(program.megabytes())
+            return 1000 * (arrival - program.started)
+
     memory = Race("idle memory, MB", "Camel", 7, less_is_better=True)
-    for _ in range(ROUNDS):
-        for start, times, sizes in ((drom, took.ours, memory.ours), (camel, took.theirs, memory.theirs)):
-            runs = []
-            for _ in range(3):
-                with start(filled("start.yaml")) as program:
-                    arrival = program.wait_for_line("first message")[0]
-                    time.sleep(0.3)
-                    runs.append((1000 * (arrival - program.started), program.megabytes()))
-            times.append(sorted(runs)[1][0])
-            sizes.append(sorted(runs)[1][1])
-    yield from (took, memory)
+    yield Race("start to the first message, ms", "Camel", 100, less_is_better=True).run(
+        partial(took, drom, memory.ours), partial(took, camel, memory.theirs))
+    yield memory
 
 
 def http() -> Iterator[Race]:
@@ -82,4 +80,9 @@ def threads() -> Iterator[Race]:
             partial(load, two, "/order", 16, TURN, order), partial(load, one, "/order", 16, TURN, order))
 
 
-RACES: dict[str, Callable[[], Iterator[Race]]] = {"start": start_and_memory, "http": http, "threads": threads}
+def client() -> Iterator[Race]:
+    with paired_rates("http_client") as sides:
+        yield Race("a route that posts to an HTTP service, requests/s", "a Beast client", 0.7).run(*sides)
+
+
+RACES: dict[str, Callable[[], Iterator[Race]]] = {"start": start_and_memory, "http": http, "threads": threads, "post": client}

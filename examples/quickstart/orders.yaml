@@ -29,6 +29,7 @@
                 steps:
                   - throwException: { exceptionType: data, message: "an order needs a customer and an item" }
         - transacted:
+            batch: 64                 # requests that wait at the same moment share a commit
             steps:
               - to: "sql:INSERT INTO orders (customer, item) VALUES (:#customer, :#item) RETURNING id?outputType=SelectOne&outputHeader=orderId"
               - to: "outbox:orders?type=order.created&key=${header.orderId}"   # the event is the order's JSON
@@ -55,6 +56,7 @@
       steps:
         - unmarshal: { json: {} }
         - transacted:
+            batch: 500
             steps:
               - idempotentConsumer:
                   simple: "${header[outbox.eventId]}"

@@ -40,18 +40,23 @@ void define(Routes& routes) {
                 {{"outputType", "SelectOne"}, {"outputHeader", "orderId"}})
             .to("outbox:orders", {{"type", "order.created"}, {"key", "${header.orderId}"}});
       })
+      .with("batch", "64")  // requests that wait at the same moment share a commit
       .set_header("CamelHttpResponseCode", constant(201))
       .set_body(simple(R"({"id":${header.orderId}})"))
       .remove_header("orderId");
 
   routes.from("outbox:orders").route_id("relay").to("direct:shipping");
 
-  routes.from("direct:shipping").route_id("shipping").unmarshal_json().transacted([](Steps& steps) {
-    steps.idempotent_consumer(simple("${header[outbox.eventId]}"), "inbox", [](Steps& once) {
-      once.to(
-          "sql:INSERT INTO shipments (order_id, item) VALUES (:#${header[outbox.key]}, :#item)");
-    });
-  });
+  routes.from("direct:shipping")
+      .route_id("shipping")
+      .unmarshal_json()
+      .transacted([](Steps& steps) {
+        steps.idempotent_consumer(simple("${header[outbox.eventId]}"), "inbox", [](Steps& once) {
+          once.to(
+              "sql:INSERT INTO shipments (order_id, item) VALUES (:#${header[outbox.key]}, :#item)");
+        });
+      })
+      .with("batch", "500");
 
   routes
       .from("platform-http:/orders/{id}",

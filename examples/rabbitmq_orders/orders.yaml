@@ -60,6 +60,7 @@
       steps:
         - unmarshal: { json: {} }
         - transacted:
+            batch: 100
             steps:
               - idempotentConsumer:
                   simple: "${header[rabbitmq.messageId]}"

@@ -32,6 +32,7 @@
                   - throwException: { exceptionType: data, message: "a payment needs id, account and cents" }
         - setHeader: { name: account, simple: "${body[account]}" }
         - transacted:
+            batch: 64                 # requests that wait at the same moment share a commit
             steps:
               - to: "sql:INSERT INTO payments (id, account, cents) VALUES (:#id, :#account, :#cents) ON CONFLICT (id) DO NOTHING RETURNING id?outputType=SelectOne&outputHeader=stored"
               - filter:
@@ -90,6 +91,7 @@
       steps:
         - unmarshal: { json: {} }
         - transacted:
+            batch: 64
             steps:
               - idempotentConsumer:
                   simple: "${header.CamelLogin[id]}"

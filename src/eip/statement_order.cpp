@@ -20,7 +20,8 @@ namespace {
 constexpr size_t kQueuedWritesMax = 2000;
 
 // Which messages can pass a step together. The later values are stricter.
-enum class Together : uint8_t { all, distinct_keys, none };
+// Those in the middle become `all` while no link connects the tables (sql::Unlinked).
+enum class Together : uint8_t { all, distinct_keys, if_unlinked, none };
 
 struct StepCall {
   const RouteGraph::Call& call;
@@ -33,7 +34,7 @@ Together allowed_by(const StepCall& earlier, const StepCall& later) {
                                                                                     : Together::all;
   if (earlier.use->meets(*later.use)) return Together::none;
   if (earlier.use->is_own || later.use->is_own) return Together::all;
-  if (!earlier.use->written.empty()) return Together::none;
+  if (!earlier.use->written.empty()) return Together::if_unlinked;
   return later.use->written.empty() ? Together::all : Together::distinct_keys;  // after a look-up
 }
 
@@ -64,19 +65,23 @@ async<> write_queued(sql::QueuedWrites& queue, Batch& batch, const Scope& scope)
 
 class StepsInOrder final : public AsyncProcessor {
  public:
-  StepsInOrder(std::unique_ptr<Pipeline> steps, Turns turns)
-      : steps_(std::move(steps)), turns_(turns) {}
+  StepsInOrder(std::unique_ptr<Pipeline> steps, Turns turns,
+               std::shared_ptr<const sql::Unlinked> unlinked)
+      : steps_(std::move(steps)), turns_(turns), unlinked_(std::move(unlinked)) {}
 
   bool takes_streams() const override { return true; }
   bool takes_batches() const override { return true; }
   async<> run(Batch& batch, Scope& scope) override {
-    return shares_a_unit(batch) ? run_in_turns(steps_->steps(), turns_, batch, scope)
-                                : steps_->run(batch, scope);
+    const bool together =
+        !shares_a_unit(batch) || (unlinked_ && scope.clock.steady() < unlinked_->until);
+    return together ? steps_->run(batch, scope)
+                    : run_in_turns(steps_->steps(), turns_, batch, scope);
   }
 
  private:
   std::unique_ptr<Pipeline> steps_;
   Turns turns_;
+  std::shared_ptr<const sql::Unlinked> unlinked_;  // null: the turns are needed in any case
 };
 
 }  // namespace
@@ -150,9 +155,12 @@ std::unique_ptr<Pipeline> keeping_statement_order(std::unique_ptr<Pipeline> step
       together = std::max(together, allowed_by(calls[a], calls[b]));
   }
   if (together == Together::all) return steps;
+  std::shared_ptr<sql::Unlinked> unlinked;
+  if (together != Together::none && !queues) unlinked = sql::BatchBlock::of(context).unlinked;
+  if (unlinked) unlinked->wanted = true;
   std::vector<Step> one;
   one.emplace_back(std::make_unique<StepsInOrder>(
-      std::move(steps), Turns{together == Together::distinct_keys, queues}));
+      std::move(steps), Turns{together == Together::distinct_keys, queues}, std::move(unlinked)));
   return std::make_unique<Pipeline>(std::move(one));
 }
 

@@ -1,6 +1,6 @@
 // A batch passes one step after the other, so its second message takes the first step before its first
 // message takes the second. A trigger, a foreign key or lastval() can make that change the result. Inside a
-// block with `batch`, this gives such steps one message at a time. Event loop thread only.
+// block with `batch`, this gives such steps one message at a time, unless the catalog shows that nothing links their tables. Event loop thread only.
 #pragma once
 
 #include <span>

@@ -29,6 +29,15 @@ bool is_by_key(const std::vector<std::string_view>& tokens) {
   return out && is_one_of(tokens[0], "update delete");
 }
 
+using Token = std::vector<std::string_view>::const_iterator;
+
+// The first of these words outside of parentheses.
+Token find_clause(Token at, Token end, std::string_view words) {
+  for (int depth = 0; at != end && (depth > 0 || !is_one_of(*at, words)); ++at)
+    depth += int{*at == "("} - int{*at == ")"};
+  return at;
+}
+
 }  // namespace
 
 TableUse TableUse::of(std::string_view statement, const Syntax& syntax) {
@@ -58,14 +67,18 @@ TableUse TableUse::of(std::string_view statement, const Syntax& syntax) {
         "insert replace update delete merge into from only or ignore abort fail rollback low_priority high_priority delayed quick [");
   });
   if (table != tokens.end()) out.written = unqualified_word(*table);
-  if (is_one_of(tokens[0], "update")) {
-    const auto end = std::ranges::find_if(tokens, [](auto one) { return is_one_of(one, "where"); });
-    for (auto at = tokens.begin(); at + 1 < end; ++at)
-      if (at[1].starts_with('=')) out.sets.emplace(out.written, unqualified_word(*at));
+  const bool updates = is_one_of(tokens[0], "update");
+  const bool lists_columns = is_one_of(tokens[0], "insert") && tokens.end() - table > 2 &&
+                             table[1] == "(" && !is_one_of(table[2], "( select with values table");
+  const auto end = find_clause(table, tokens.end(), updates ? "where returning" : "returning");
+  for (auto at = table; (updates || lists_columns) && at != end; ++at) {
+    out.assigned.insert(unqualified_word(*at));
+    if (updates && at + 1 != end && at[1].starts_with('='))
+      out.sets.emplace(out.written, unqualified_word(*at));
   }
   if (out.sets.empty()) out.sets.emplace(out.written, "");
   // An UPDATE or DELETE of several tables can begin with an alias.
-  const bool several = is_one_of(tokens[0], "update")
+  const bool several = updates
                            ? has_words(tokens, "join|from")
                            : is_one_of(tokens[0], "delete") && !begins_with(tokens, "delete from");
   out.opaque |= several || out.written.empty() || out.written == "top" ||
@@ -78,6 +91,12 @@ TableUse TableUse::of(std::string_view statement, const Syntax& syntax) {
 bool TableUse::meets(const TableUse& other) const {
   return opaque || other.opaque || (!written.empty() && other.names.contains(written)) ||
          (!other.written.empty() && names.contains(other.written));
+}
+
+bool TableUse::takes_link(std::string_view name, std::string_view column) const {
+  if (column.empty()) return names.contains(unqualified_word(name));
+  return written == unqualified_word(name) &&
+         (assigned.empty() || assigned.contains(unqualified_word(column)));
 }
 
 bool TableUse::sees(const TableUse& other) const {

@@ -16,11 +16,15 @@ struct TableUse {
   bool meets(const TableUse& other) const;
   // True if it names what `other` changes, as far as both tell their columns.
   bool sees(const TableUse& other) const;
+  // For a row of CatalogSql::links. An empty column stands for any use of the name.
+  bool takes_link(std::string_view name, std::string_view column) const;
 
   std::set<std::string> names = {};  // all its words, in lower case and without a schema
   std::string written = {};          // the table that it changes
   std::set<std::pair<std::string, std::string>> sets =
       {};  // table and column; no column: whole rows
+  // The words among which are all columns that it gives a value. Empty: it can change any.
+  std::set<std::string> assigned = {};
   // The fields that it binds as single values, in lower case. An empty name stands for the body.
   std::set<std::string> bound = {};
   bool by_key = false;        // an UPDATE or DELETE that compares parameters only by = or IN

@@ -29,6 +29,23 @@ TEST(TableUse, StatementsOnOtherTablesDoNotMeet) {
     EXPECT_FALSE(meets_insert_of_orders(statement)) << statement;
 }
 
+TEST(TableUse, OnlyAStatementThatCanChangeAKeyTakesItsLink) {
+  const auto takes = [](const char* statement) {
+    return TableUse::of(statement, kPostgres).takes_link("Orders", "id");
+  };
+  for (const char* const statement :
+       {"INSERT INTO orders VALUES ($1)", "INSERT INTO shop.orders (\"ID\") VALUES ($1)",
+        "INSERT INTO orders (SELECT * FROM drafts)", "DELETE FROM orders WHERE n = 1",
+        "INSERT INTO orders (n) VALUES (1) ON CONFLICT (n) WHERE n > 0 DO UPDATE SET id = 2",
+        "UPDATE orders SET n = (SELECT 1 WHERE true), id = 2",
+        "UPDATE orders SET (id, n) = (1, 2)"})
+    EXPECT_TRUE(takes(statement)) << statement;
+  for (const char* const statement :
+       {"INSERT INTO orders (n) VALUES ($1) RETURNING id", "SELECT id FROM orders",
+        "UPDATE orders SET n = 1 WHERE id = $1", "INSERT INTO lines (id) VALUES ($1)"})
+    EXPECT_FALSE(takes(statement)) << statement;
+}
+
 TEST(TableUse, AProcedureCanCommitOnlyWhereTheServerLetsIt) {
   EXPECT_TRUE(TableUse::of("CALL archive($1)", kMysql).can_commit);
   EXPECT_TRUE(TableUse::of("TRUNCATE lines", kMysql).can_commit);

@@ -15,6 +15,7 @@
                 steps:
                   - throwException: { exceptionType: data, message: "an order needs a customer and an item" }
         - transacted:
+            @accepted@
             steps:
               - to: "sql:INSERT INTO orders (customer, item) VALUES (:#customer, :#item) RETURNING id?outputType=SelectOne&outputHeader=orderId"
               - to: "outbox:orders?type=order.created&key=${header.orderId}"
@@ -34,6 +35,7 @@
       steps:
         - unmarshal: { json: {} }
         - transacted:
+            @shipped@
             steps:
               - idempotentConsumer:
                   simple: "${header[outbox.eventId]}"

@@ -1,5 +1,6 @@
 // Inserts rows: in the exchange's unit of work when it has one, else in a transaction of its own.
 #include "base/moment.hpp"
+#include "base/value_wire.hpp"
 #include "drom/rt/unit_of_work.hpp"
 #include "expr/time_guess.hpp"
 #include "generated/header_names.hpp"
@@ -8,6 +9,7 @@
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/prepare.hpp"
+#include "spi/attachments/batched.hpp"
 #include "spi/attachments/tenant.hpp"
 #include "spi/batch_cut.hpp"
 #include "spi/envelope.hpp"
@@ -17,11 +19,15 @@
 #include "sql/dialect/catalog.hpp"
 #include "sql/failed_command.hpp"
 #include "sql/last_statement.hpp"
+#include "sql/many_rows.hpp"
 #include "sql/queued_writes.hpp"
 #include "sql/table_use.hpp"
 
 namespace drom::outbox {
 namespace {
+
+// Of a payload whose row can share a statement. The server limits a statement to 1 GB.
+constexpr size_t kJoinedBytesMax = size_t{1} << 20;
 
 // The delay in milliseconds for the statement; null if none was given.
 Result<Value> wait_ms(const char* option, const Value& value, WallTime now, const EvalScope& eval) {
@@ -173,6 +179,7 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
       co_return announce(*members.front());
     std::vector<sql::Command> again;
     if (members.size() > 1 && !members.front()->unit) again = commands;
+    const std::vector<Exchange*> firsts = join_rows(commands, members);
     Result<std::vector<sql::Rows>> inserted =
         co_await sql::execute_all(*members.front(), database_, std::move(commands));
     if (inserted) {
@@ -180,7 +187,10 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
       for (size_t i = 0; i < members.size(); ++i) check_written(*members[i], *inserted, i);
       co_return;
     }
-    if (again.empty()) co_return sql::fail_shared_call(members, std::move(inserted.error()));
+    if (again.empty()) {
+      if (firsts.size() < members.size()) std::ranges::for_each(members, &Exchange::stop);
+      co_return sql::fail_shared_call(firsts, std::move(inserted.error()));
+    }
     // Insert the rows singly, so that a bad row fails alone.
     for (size_t i = 0; i < members.size(); ++i) {
       if (!refused.admits(*members[i])) continue;
@@ -195,6 +205,24 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
       announce(*members[i]);
       check_written(*members[i], *single, 0);
     }
+  }
+
+  // Returns the first member of each command. Since an error then names only that one, rows are joined
+  // only where the messages run again singly after a failure.
+  std::vector<Exchange*> join_rows(std::vector<sql::Command>& commands,
+                                   const std::vector<Exchange*>& members) {
+    const auto is_large = [](const sql::Command& one) {
+      return footprint(one.params[3]) + footprint(one.params[4]) > kJoinedBytesMax;
+    };
+    if (members.size() == 1 || options_.tableless ||
+        !sql::Syntax::of(database_.dialect()).pipelines ||
+        (members.front()->unit && !attached<BatchMember>(*members.front())) ||
+        std::ranges::any_of(commands, is_large))
+      return members;
+    std::vector<Exchange*> out;
+    for (size_t at = 0; const size_t count : many_rows_.join(commands))
+      out.push_back(members[std::exchange(at, at + count)]);
+    return out;
   }
 
   void check_written(Exchange& exchange, const std::vector<sql::Rows>& results, size_t i) const {
@@ -283,6 +311,7 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
   bool repeats_ids_ = false;
   bool told_of_new_ids_ = false;
   std::string insert_;  // once open
+  sql::ManyRows many_rows_;
   bool prepared_ = false;
 };
 

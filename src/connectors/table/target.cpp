@@ -282,7 +282,7 @@ Result<TableNames> read_names(const Config& config) {
 }
 
 RowOptions read_row_options(const Config& config) {
-  using KeyFrom = RowOptions::KeyFrom;
+  using From = RowOptions::KeyFrom;
   const std::string& from = config.text("keyFrom");
   const std::string &mode = config.text("mode"), &unit = config.text("timestampUnit");
   Spelling spelling{
@@ -293,9 +293,9 @@ RowOptions read_row_options(const Config& config) {
   return {.mode = mode == "insert"   ? Mode::insert
                   : mode == "update" ? Mode::update
                                      : Mode::upsert,
-          .key_from = from == "key"   ? KeyFrom::key
-                      : from == "row" ? KeyFrom::row
-                                      : KeyFrom::either,
+          .key_from = from == "key"   ? From::key
+                      : from == "row" ? From::row
+                                      : From::either,
           .key = config.list("key"),
           .included = config.list("includeFields"),
           .excluded = config.list("excludeFields"),

@@ -50,8 +50,7 @@ bool WaitingFailure::restore(Exchange& exchange) {
 }
 
 async<> SharedAttempt::run(Batch& copies, const Scope& scope) {
-  const bool numbered = !plan_.block_alone || plan_.block->block.sends;
-  for (size_t i = 0; numbered && i < copies.size(); ++i)
+  for (size_t i = 0; i < copies.size(); ++i)
     attach(copies[i], std::make_shared<BatchMember>(BatchMember{i}));
   if (plan_.block && !plan_.block_alone) {
     at_block_end_.resize(copies.size());
@@ -75,7 +74,7 @@ async<> SharedAttempt::run(Batch& copies, const Scope& scope) {
     }
   }
   if (suspect_) co_return;
-  if (numbered) std::ranges::for_each(copies, detach<BatchMember>);
+  std::ranges::for_each(copies, detach<BatchMember>);
   for (const auto& [member, action] : on_success_)
     if (!outcome_of(member)) action();
 }

@@ -13,8 +13,7 @@ struct StepFacts {
   struct Block {
     size_t size = 1;
     Location where = {};        // of the option
-    bool sends = false;         // some of its sends wait for the commit
-    bool fails_later = false;   // one of them can fail although the commit stands
+    bool fails_later = false;   // a send that waits for the commit can fail although that stands
     std::string obstacle = {};  // why its own steps cannot share a transaction
   };
 

@@ -325,7 +325,6 @@ StepFacts::Block facts_of_batch(const StepSpec& spec, const Config& config,
   return {
       .size = static_cast<size_t>(config.integer("batch")),
       .where = spec.find("batch")->where,
-      .sends = defers || computes,
       .fails_later = computes || (defers && !(stores && SendTargets::of(context).keeps_sends())),
       .obstacle = SharingCheck(calls).written_obstacle()};
 }
@@ -334,8 +333,9 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
   const std::string_view ref = bean_name(config.text("ref"));
   const size_t first_call = RouteGraph::of(context).next_call();
   const auto batch = static_cast<size_t>(config.integer("batch"));
+  const auto unlinked = std::make_shared<sql::Unlinked>();
   sql::BatchBlock& block = sql::BatchBlock::of(context);
-  const sql::BatchBlock outer = std::exchange(block, {.size = batch});
+  const sql::BatchBlock outer = std::exchange(block, {.size = batch, .unlinked = unlinked});
   std::unique_ptr<Pipeline> children = context.parts().pipeline(spec.steps, unit_of(ref));
   block = outer;
   const auto calls = RouteGraph::of(context).calls().subspan(first_call);
@@ -363,13 +363,14 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
       context.diagnostics().error("E0505", config.where("ref"),
                                   "this block runs without a transaction",
                                   "remove `timeout` and `isolation`");
-    const Transacted::Options options{.propagation = entry.propagation,
-                                      .isolation = isolation_of(config.text("isolation")),
-                                      .batch = batch,
-                                      .trip_max = FastPaths::of(context).on ? batch : 1,
-                                      .sharing = SharingCheck(batch > 1 ? calls : calls.first(0)),
-                                      .streams = has_streaming_split(spec, context.registry()),
-                                      .mark = joins ? mark_of_block(context) : nullptr};
+    const Transacted::Options options{
+        .propagation = entry.propagation,
+        .isolation = isolation_of(config.text("isolation")),
+        .batch = batch,
+        .trip_max = FastPaths::of(context).on ? batch : 1,
+        .sharing = SharingCheck(batch > 1 ? calls : calls.first(0), unlinked),
+        .streams = has_streaming_split(spec, context.registry()),
+        .mark = joins ? mark_of_block(context) : nullptr};
     return Step(std::make_unique<Transacted>(
         options, with_deadline(std::move(children), config.duration("timeout")),
         sql::BlockPlan(spec.steps, first_call, context), RouteUnits::of(context.io()),

@@ -210,6 +210,9 @@ Result<void> SqliteConnection::connect(bool again) {
     return set;
   }
   log_files_ = SqliteLogFiles(db);
+  // Each RETURNING allocates and frees a page cache, for which glibc would shrink and grow its heap.
+  // It keeps twice the size of the largest block that was freed (mallopt(3), M_MMAP_THRESHOLD).
+  if (role_ == Role::writer) sqlite3_free(sqlite3_malloc(1 << 20));
   if (role_ == Role::reader || options_.init.empty()) return {};
   Result<void> done = run_script(options_.init);
   if (!done) done.error().what += " (in `init` of data source '" + options_.name + "')";

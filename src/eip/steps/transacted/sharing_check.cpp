@@ -6,7 +6,9 @@
 
 namespace drom {
 
-SharingCheck::SharingCheck(std::span<const RouteGraph::Call> calls) {
+SharingCheck::SharingCheck(std::span<const RouteGraph::Call> calls,
+                           std::shared_ptr<sql::Unlinked> unlinked)
+    : unlinked_(std::move(unlinked)) {
   for (const RouteGraph::Call& call : calls) {
     const auto* const user =
         call.producer ? interface_of<sql::UsesTables>(*call.producer) : nullptr;
@@ -20,6 +22,7 @@ SharingCheck::SharingCheck(std::span<const RouteGraph::Call> calls) {
     all_.opaque |= use.opaque;
     all_.names.insert(use.written);
     if (use.changes) all_.changes = use.changes;
+    if (!use.is_own) statements_.push_back(use);
   }
 }
 
@@ -37,7 +40,28 @@ async<bool> SharingCheck::allows(const Scope& scope) {
         scope.route,
         "messages do not share the transaction of the block with `batch`, because " + obstacle);
   allowed = obstacle.empty();
+  if (allowed && unlinked_->wanted && all_.changes) co_await note_links(scope);
   co_return allowed;
+}
+
+async<> SharingCheck::note_links(const Scope& scope) {
+  const auto& query = sql::Syntax::of(all_.changes->dialect()).catalog.links;
+  if (!query) co_return;
+  const Result<sql::Rows> links = co_await all_.changes->execute(query(), List());
+  std::string found = links ? "" : "the catalog cannot be read: " + links.error().what;
+  for (size_t i = 0; links && found.empty() && i < links->rows.size(); ++i) {
+    const std::string name = links->rows[i][0].to_text(), column = links->rows[i][1].to_text();
+    const auto takes = [&](const sql::TableUse& one) { return one.takes_link(name, column); };
+    if (std::ranges::none_of(statements_, takes)) continue;
+    found = column.empty() ? name + " can lead from one statement to the table of another"
+                           : "a statement can change " + name + "." + column +
+                                 ", to which a foreign key refers";
+  }
+  unlinked_->until = found.empty() ? known_until_ : SteadyTime::min();
+  if (std::exchange(link_, found) != found && !found.empty())
+    scope.log.info(
+        scope.route,
+        "the messages of a batch share their commit but not all round trips, because " + found);
 }
 
 std::string SharingCheck::written_obstacle() const {

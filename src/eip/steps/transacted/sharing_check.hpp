@@ -3,14 +3,16 @@
 #pragma once
 
 #include "spi/route_graph.hpp"
+#include "sql/batch_block.hpp"
 #include "sql/table_use.hpp"
 
 namespace drom {
 
 class SharingCheck {
  public:
-  // `calls` are those of the block.
-  explicit SharingCheck(std::span<const RouteGraph::Call> calls);
+  // `calls` are those of the block. allows() keeps `unlinked` up to date.
+  explicit SharingCheck(std::span<const RouteGraph::Call> calls,
+                        std::shared_ptr<sql::Unlinked> unlinked = nullptr);
 
   // What the statements themselves show; empty if there is nothing.
   std::string written_obstacle() const;
@@ -20,9 +22,12 @@ class SharingCheck {
  private:
   // Empty if there is none.
   async<Result<std::string>> find_obstacle() const;
+  async<> note_links(const Scope& scope);
 
-  sql::TableUse all_;  // of all statements; its names are the written tables
-  std::string obstacle_;
+  sql::TableUse all_;                      // of all statements; its names are the written tables
+  std::vector<sql::TableUse> statements_;  // on the user's tables
+  std::shared_ptr<sql::Unlinked> unlinked_;
+  std::string obstacle_, link_;
   SteadyTime known_until_ = SteadyTime::min();
 };
 

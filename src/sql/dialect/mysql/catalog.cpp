@@ -75,6 +75,7 @@ constexpr CatalogSql kMysqlCatalog = {
     .explain = explain_plainly,
     .lacks_setting = "",
     .checked_at_commit = "",
+    .links = "",
     .reuses_numbers = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "

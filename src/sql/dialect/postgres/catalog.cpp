@@ -113,6 +113,24 @@ UNION SELECT above FROM t JOIN (SELECT inhrelid, inhparent FROM pg_inherits
   UNION ALL SELECT refobjid, ev_class FROM pg_rewrite AS r JOIN pg_depend ON objid = r.oid
   WHERE classid = 'pg_rewrite'::regclass AND refclassid = 'pg_class'::regclass) AS e(oid, above) USING (oid))
 SELECT DISTINCT relname::text FROM t JOIN pg_class USING (oid))",
+    // A default or a check can call a function, and a default can draw from another table's sequence.
+    .links =
+        R"(WITH own AS (SELECT oid FROM pg_namespace WHERE nspname NOT IN ('pg_catalog', 'information_schema')),
+f AS (SELECT p.oid, proname FROM pg_proc AS p JOIN pg_language AS l ON l.oid = prolang
+  WHERE pronamespace IN (TABLE own) AND provolatile <> 'i' AND lanname NOT IN ('c', 'internal')),
+callers AS (SELECT o.rel FROM (SELECT tableoid, oid, adrelid FROM pg_attrdef
+    UNION ALL SELECT tableoid, oid, conrelid FROM pg_constraint WHERE contype = 'c') AS o(kind, id, rel)
+  JOIN pg_depend AS d ON d.classid = o.kind AND d.objid = o.id AND d.refobjid <> o.rel
+  WHERE d.refclassid = 'pg_proc'::regclass AND d.refobjid IN (SELECT oid FROM f)
+    OR d.refclassid = 'pg_class'::regclass AND NOT EXISTS (SELECT 1 FROM pg_depend AS s
+      WHERE s.classid = d.refclassid AND s.objid = d.refobjid AND s.refobjid = o.rel))
+SELECT relname::text, NULL::text FROM pg_class WHERE relnamespace IN (TABLE own) AND relkind IN ('r', 'p', 'v', 'f')
+  AND (relkind <> 'r' OR relhasrules OR relrowsecurity OR relhassubclass OR oid IN (TABLE callers
+    UNION ALL SELECT inhrelid FROM pg_inherits UNION ALL SELECT tgrelid FROM pg_trigger WHERE NOT tgisinternal))
+UNION SELECT proname::text, NULL FROM f UNION VALUES ('nextval', NULL), ('setval', NULL)
+UNION SELECT relname::text, CASE WHEN attgenerated = '' THEN attname::text END FROM pg_constraint
+  JOIN pg_class AS c ON c.oid = confrelid JOIN pg_attribute ON attrelid = confrelid AND attnum = ANY (confkey)
+  WHERE contype = 'f')",
     .reuses_numbers = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "

@@ -108,6 +108,7 @@ constexpr CatalogSql kSqlserverCatalog = {
         "has no OPENJSON' FROM sys.databases WHERE name = db_name() AND compatibility_level < 130 AND @@VERSION NOT "
         "LIKE 'Babelfish%'",
     .checked_at_commit = "",
+    .links = "",
     .reuses_numbers = "",
     .all_columns =
         "SELECT c.TABLE_SCHEMA, c.TABLE_NAME, c.COLUMN_NAME, CASE WHEN c.DATA_TYPE LIKE '%datetime%' THEN "

@@ -1,10 +1,6 @@
 // A route that posts to an HTTP server, against a bare Beast client with as many keep-alive
 // connections, in the same run: one client thread each, the same lean server on another thread,
-// which counts. Rounds alternate; the medians are compared. Promise: at least 70 % of the bare
-// client.
-#include <sys/resource.h>
-
-#include <algorithm>
+// which counts. web.py asks for the rounds.
 #include <atomic>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -18,6 +14,7 @@
 #include <thread>
 
 #include "bare/paced_source.hpp"
+#include "bare/turns.hpp"
 #include "drom/drom.hpp"
 #include "observe/spd_log.hpp"
 
@@ -29,10 +26,8 @@ namespace http = beast::http;
 using asio::ip::tcp;
 
 constexpr int kConnections = 16;
-constexpr int kRounds = 7;
-constexpr auto kWarm = std::chrono::milliseconds(300);
-constexpr auto kRound = std::chrono::milliseconds(1000);
-constexpr double kPromise = 0.7;
+constexpr auto kWarm = std::chrono::milliseconds(100);
+constexpr auto kRound = std::chrono::milliseconds(400);
 const std::string kBody = R"({"customer":"ada","item":"tea"})";
 const std::string kAnswer =
     "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 16\r\n\r\n"
@@ -87,29 +82,10 @@ asio::awaitable<void> bare_client(unsigned short port, const bool& stop) {
   }
 }
 
-struct Speed {
-  double per_second = 0;
-  double cpu_us = 0;  // of the client thread, per request
-};
-
-double thread_cpu_s() {
-  rusage usage{};
-  getrusage(RUSAGE_THREAD, &usage);
-  const auto seconds = [](const timeval& t) {
-    return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_usec) / 1e6;
-  };
-  return seconds(usage.ru_utime) + seconds(usage.ru_stime);
-}
-
 // Counts what the server has served while the clients run on a thread of their own.
 template <class Run>
-Speed measure(Run run, const std::function<void()>& stop) {
-  double cpu = 0;
-  const uint64_t first = served;
-  std::thread thread([&] {
-    run();
-    cpu = thread_cpu_s();
-  });
+double measure(Run run, const std::function<void()>& stop) {
+  std::thread thread(run);
   std::this_thread::sleep_for(kWarm);
   const uint64_t before = served;
   const auto start = std::chrono::steady_clock::now();
@@ -118,10 +94,10 @@ Speed measure(Run run, const std::function<void()>& stop) {
   const auto count = static_cast<double>(served - before);
   stop();
   thread.join();
-  return {count / took.count(), cpu * 1e6 / static_cast<double>(served - first)};
+  return count / took.count();
 }
 
-Speed bare(unsigned short port) {
+double bare(unsigned short port) {
   asio::io_context io(1);
   bool stop = false;
   for (int i = 0; i < kConnections; ++i)
@@ -129,7 +105,7 @@ Speed bare(unsigned short port) {
   return measure([&] { io.run(); }, [&] { asio::post(io, [&] { stop = true; }); });
 }
 
-Speed ours(unsigned short port) {
+double ours(unsigned short port) {
   drom::EngineOptions options;
   options.log = drom::make_log(drom::LogLevel::warn, drom::LogFormat::text);
   drom::App app(options);
@@ -150,12 +126,6 @@ Speed ours(unsigned short port) {
   return measure([&] { app.engine().run(); }, [&] { app.engine().request_stop(); });
 }
 
-Speed median(std::vector<Speed> values) {
-  std::sort(values.begin(), values.end(),
-            [](const Speed& a, const Speed& b) { return a.per_second < b.per_second; });
-  return values[values.size() / 2];
-}
-
 }  // namespace
 
 int main() {
@@ -165,18 +135,7 @@ int main() {
   std::thread server([&] { io.run(); });
   const unsigned short port = acceptor.local_endpoint().port();
 
-  std::vector<Speed> routes, clients;
-  for (int i = 0; i < kRounds; ++i) {
-    routes.push_back(ours(port));
-    clients.push_back(bare(port));
-  }
+  drom::bench::take_turns([port] { return ours(port); }, [port] { return bare(port); });
   io.stop();
   server.join();
-  const Speed route = median(routes), client = median(clients);
-  const double ratio = route.per_second / client.per_second;
-  std::printf(
-      "http client: route %.0f requests/s (%.1f us CPU each), bare Beast client %.0f requests/s "
-      "(%.1f us), ratio %.2f (promise %.2f)\n",
-      route.per_second, route.cpu_us, client.per_second, client.cpu_us, ratio, kPromise);
-  return ratio >= kPromise ? 0 : 1;
 }
