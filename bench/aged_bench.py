@@ -16,11 +16,13 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "tests" / "system"))
 from rig import until
 from service import Service
 
+from sizes import scaled, verdict
+
 PROGRAMS = sys.argv[1:] or [os.environ["DROM_PROGRAM"]]
 SERVER = os.environ.get("DROM_TEST_POSTGRES", "")
-ROWS = int(os.environ.get("ROWS", 1_000_000 * float(os.environ.get("DROM_BENCH_SCALE", "1"))))
+ROWS = int(os.environ.get("ROWS", scaled(1_000_000)))
 HELD_S = int(os.environ.get("HELD_S", "1080" if len(PROGRAMS) > 1 else "0"))
-START_S, IDLE_S = 3, 30
+START_S, IDLE_S = 3, scaled(30)
 ROUTES = """
 - beans:
     - { name: db, type: drom.postgres, properties: { url: "URL" } }
@@ -165,4 +167,4 @@ if __name__ == "__main__":
     if not SERVER:
         print("skipped: DROM_TEST_POSTGRES is not set")
         sys.exit(0)
-    sys.exit(0 if all([not ROWS or stays_flat(), not HELD_S or bears_held_vacuum()]) else "a target is missed")
+    sys.exit(verdict(all([not ROWS or stays_flat(), not HELD_S or bears_held_vacuum()])))

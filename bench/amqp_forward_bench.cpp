@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "connectors/amqp/test/bare_proton.hpp"
 #include "observe/counters.hpp"
 
@@ -91,7 +92,7 @@ bool bench() {
 
 // Artemis starts only on request. Benchmarks run in the root of the repository.
 int main(int, char** arguments) {
-  if (std::getenv("DROM_TEST_AMQP")) return drom::bench::bench() ? 0 : 1;
+  if (std::getenv("DROM_TEST_AMQP")) return drom::bench::verdict(drom::bench::bench());
   ::execlp("env", "env", "DROM_SERVERS=amqp", "tests/support/with_servers.sh", arguments[0],
            nullptr);
   return 1;

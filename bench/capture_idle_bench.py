@@ -8,7 +8,9 @@ import tempfile
 import time
 from pathlib import Path
 
-TABLES, IDLE_S, PROMISE = int(os.environ.get("TABLES", "2000")), 60, 2.0
+from sizes import scaled, verdict
+
+TABLES, IDLE_S, PROMISE = int(os.environ.get("TABLES", scaled(2000))), scaled(60), 2.0
 PROGRAM, SERVER = os.environ["DROM_PROGRAM"], os.environ.get("DROM_TEST_POSTGRES", "")
 URL = SERVER + " dbname=drom_quiet"
 COLUMNS = "id bigint PRIMARY KEY, name text, email text, amount numeric, made timestamptz, state integer, doc jsonb, done boolean"
@@ -70,7 +72,7 @@ def main() -> int:
     missed = own + server >= PROMISE
     print(f"{TABLES} quiet tables: {own + server:.2f} % of a core, reader {own:.2f} and server {server:.2f} (promise {PROMISE:g})"
           + "  MISSED" * missed)
-    return int(missed)
+    return verdict(not missed)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,8 @@ import sys
 import time
 from pathlib import Path
 
+from sizes import ROUNDS, verdict
+
 INCLUDE = Path(__file__).resolve().parents[1] / "include"
 SECONDS_MAX = 5
 BARE = "#include <utility>\n#include <boost/asio/awaitable.hpp>\nint main() {}"
@@ -26,10 +28,10 @@ def seconds(compiler: str, source: str) -> float:
 
 
 def is_quick(compiler: str) -> bool:
-    route, bare = (min(seconds(compiler, source) for _ in range(3)) for source in (ROUTE, BARE))
+    route, bare = (min(seconds(compiler, source) for _ in range(ROUNDS)) for source in (ROUTE, BARE))
     print(f"{compiler}: one route {route:.1f} s (target {SECONDS_MAX} s), {route / bare:.1f} times Asio alone")
     return route < SECONDS_MAX
 
 
 if __name__ == "__main__":
-    sys.exit(0 if is_quick("clang++-19") & is_quick("g++") else 1)
+    sys.exit(verdict(is_quick("clang++-19") & is_quick("g++")))

@@ -15,7 +15,9 @@ import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
 
-EVENTS, CUSTOMERS, DEAD, SLOW, ROUNDS = int(os.environ.get("EVENTS", "100000")), 1000, 100, 10, 3
+from sizes import ROUNDS, scaled, verdict
+
+EVENTS, CUSTOMERS, DEAD, SLOW = int(os.environ.get("EVENTS", scaled(100_000, 1000))), 1000, 100, 10
 RECEIVER = """
 - route: { id: healthy, from: { uri: "platform-http:/healthy/{id}", steps: [ { setBody: { constant: "" } } ] } }
 - from: { uri: "platform-http:/spare/{id}", steps: [ { setBody: { constant: "" } } ] }
@@ -99,7 +101,7 @@ def main() -> int:
         ratios.append(troubled / sound)
         print(f"all healthy {sound:,.0f}/s, beside the others {troubled:,.0f}/s: {ratios[-1]:.2f}; "
               f"{others:,} runs of their {EVENTS // CUSTOMERS * (DEAD + SLOW):,} events")
-    return 0 if statistics.median(ratios) >= 0.8 else 1
+    return verdict(statistics.median(ratios) >= 0.8)
 
 
 if __name__ == "__main__":

@@ -13,9 +13,10 @@ import time
 from itertools import islice
 from pathlib import Path
 
+from sizes import ROUNDS, scaled, verdict
+
 GUIDE = (Path(__file__).resolve().parents[1] / "src/connectors/exec/README.md").read_text()
-COUNT = int(50_000 * float(os.environ.get("DROM_BENCH_SCALE", "1")))
-ROUNDS = 3
+COUNT = scaled(50_000)
 ORDER = {"count": 2, "cents": 150}
 
 
@@ -61,7 +62,7 @@ def main() -> int:
             ratio = statistics.median(ours / bare for ours, bare in rounds)
             print(f"{name}: {rate:,.0f} messages/s (promise 10,000), or {ratio:.2f} of a bare pipe (promise 0.70)")
             kept = kept and (rate >= 10_000 or ratio >= 0.7)
-    return 0 if kept else 1
+    return verdict(kept)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 // last group is confirmed: groups of 100, 16 keys at a time, 256 messages to a commit. The bare loop
 // locks, reads, writes, takes and deletes the same rows with statements of the same size. Promise: 50 %.
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "durable/batch_sql.hpp"
 #include "machines/group_ledger.hpp"
 #include "spi/endpoint_support.hpp"
@@ -196,5 +197,6 @@ bool bench(const StorePlace& place) {
 
 int main() {
   const drom::bench::Stores stores;
-  return std::ranges::count_if(stores.all(), std::not_fn(drom::bench::bench)) == 0 ? 0 : 1;
+  return drom::bench::verdict(
+      std::ranges::count_if(stores.all(), std::not_fn(drom::bench::bench)) == 0);
 }

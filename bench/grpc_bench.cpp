@@ -11,6 +11,7 @@
 
 #include "bare/paced_source.hpp"
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "observe/counters.hpp"
 #include "observe/spd_log.hpp"
 
@@ -213,7 +214,7 @@ bool bench() {
 }  // namespace
 }  // namespace drom::bench
 
-int main() { return drom::bench::bench() ? 0 : 1; }
+int main() { return drom::bench::verdict(drom::bench::bench()); }
 #else
 int main() { return 0; }
 #endif

@@ -14,6 +14,8 @@
 #include <cstdio>
 #include <thread>
 
+#include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "drom/drom.hpp"
 #include "observe/spd_log.hpp"
 
@@ -25,7 +27,6 @@ namespace http = beast::http;
 using asio::ip::tcp;
 
 constexpr int kConnections = 16;
-constexpr int kRounds = 7;
 constexpr auto kRound = std::chrono::milliseconds(1000);
 constexpr double kPromise = 0.7;
 constexpr unsigned short kEchoPort = 0;
@@ -155,7 +156,7 @@ int main() {
   std::vector<double> ours, bare;
   requests_per_second(port);  // warms both up
   requests_per_second(acceptor.local_endpoint().port());
-  for (int i = 0; i < kRounds; ++i) {
+  for (size_t i = 0; i < 2 * drom::bench::rounds() + 1; ++i) {
     ours.push_back(requests_per_second(port));
     bare.push_back(requests_per_second(acceptor.local_endpoint().port()));
   }
@@ -168,5 +169,5 @@ int main() {
       "http: route of 3 steps %.0f requests/s, bare Beast echo %.0f requests/s, ratio %.2f "
       "(promise %.2f)\n",
       median(ours), median(bare), ratio, kPromise);
-  return ratio >= kPromise ? 0 : 1;
+  return drom::bench::verdict(ratio >= kPromise);
 }

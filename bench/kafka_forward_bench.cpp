@@ -15,6 +15,7 @@
 
 #include "bare/stores.hpp"
 #include "bare/turns.hpp"
+#include "bare/verdict.hpp"
 #include "connectors/kafka/test/kafka_admin.hpp"
 #include "observe/counters.hpp"
 
@@ -276,7 +277,7 @@ bool bench(bool only_singles) {
 }  // namespace drom::bench
 
 int main(int argc, char** argv) {
-  return drom::bench::bench(drom::bench::takes_turns(argc, argv)) ? 0 : 1;
+  return drom::bench::verdict(drom::bench::bench(drom::bench::takes_turns(argc, argv)));
 }
 #else
 int main() { return 0; }

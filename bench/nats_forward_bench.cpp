@@ -8,6 +8,7 @@
 #include <span>
 
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "observe/counters.hpp"
 
 namespace drom::bench {
@@ -143,7 +144,7 @@ bool bench() {
 }  // namespace
 }  // namespace drom::bench
 
-int main() { return drom::bench::bench() ? 0 : 1; }
+int main() { return drom::bench::verdict(drom::bench::bench()); }
 #else
 int main() { return 0; }
 #endif

@@ -19,6 +19,7 @@
 #include <unordered_map>
 
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "connectors/kafka/test/kafka_admin.hpp"
 
 namespace drom::bench {
@@ -211,7 +212,7 @@ bool bench() {
 }  // namespace
 }  // namespace drom::bench
 
-int main() { return drom::bench::bench() ? 0 : 1; }
+int main() { return drom::bench::verdict(drom::bench::bench()); }
 #else
 int main() { return 0; }
 #endif

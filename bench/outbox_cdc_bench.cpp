@@ -5,6 +5,7 @@
 #include <libpq-fe.h>
 
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "outbox/table/log_sql.hpp"
 
 namespace drom::bench {
@@ -171,7 +172,7 @@ int main() {
       kept = drom::bench::bench(place, per_transaction) && kept;
     drom::bench::clean(place);
   }
-  return kept ? 0 : 1;
+  return drom::bench::verdict(kept);
 }
 #else
 int main() { return 0; }

@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 
@@ -109,5 +110,5 @@ int main() {
   stores.add_sqlserver();
   bool kept = true;
   for (const auto& place : stores.all()) kept = drom::bench::bench(place) && kept;
-  return kept ? 0 : 1;
+  return drom::bench::verdict(kept);
 }

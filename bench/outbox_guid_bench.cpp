@@ -1,6 +1,7 @@
 // How fast a relay drains 200,000 rows from a table with a GUID and a creation time, against the
 // same table with a counter added. Both have an index of their due rows. Promise: 80 %.
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 
 namespace drom::bench {
 namespace {
@@ -90,5 +91,5 @@ int main() {
     place.open()->script("DROP TABLE events");
     kept = race.report("GUID " + place.name, "rows/s", 0.8) && kept;
   }
-  return kept ? 0 : 1;
+  return drom::bench::verdict(kept);
 }

@@ -11,11 +11,11 @@ import sys
 import tempfile
 import time
 
-SCALE = float(os.environ.get("DROM_BENCH_SCALE", "1"))
+from sizes import scaled, verdict
+
 STORES = os.environ.get("DROM_BENCH_STORES", "sqlite postgresql mariadb").lower()
-DUE = max(1000, int(10_000_000 * SCALE))
-IDLE_SECONDS = max(3, 20 * SCALE)
-WORK_SECONDS = max(3, 20 * SCALE)
+DUE = scaled(10_000_000, 1000)
+IDLE_SECONDS = WORK_SECONDS = scaled(20)
 PROGRAM = os.environ["DROM_PROGRAM"]
 
 ROUTES = """- beans:
@@ -186,7 +186,7 @@ def main():
                 kept = memory(store, folder) and kept
     finally:
         shutil.rmtree(folder, ignore_errors=True)
-    return 0 if kept else 1
+    return verdict(kept)
 
 
 if __name__ == "__main__":

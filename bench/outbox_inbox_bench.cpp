@@ -2,6 +2,7 @@
 // idempotentConsumer over drom.sqlIdempotentRepository, fed by a source that always has messages,
 // against a bare loop of the same inserts in transactions of the same size. Promise: 60 %.
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "sql/inbox/sql_idempotent_repository.hpp"
 
 namespace drom::bench {
@@ -152,5 +153,5 @@ int main() {
   const drom::bench::Stores stores;
   bool kept = true;
   for (const auto& place : stores.all()) kept = drom::bench::bench(place) && kept;
-  return kept ? 0 : 1;
+  return drom::bench::verdict(kept);
 }

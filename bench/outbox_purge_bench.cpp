@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 
 namespace drom::bench {
 namespace {
@@ -111,5 +112,5 @@ int main() {
   const drom::bench::Stores stores;
   bool kept = true;
   for (const auto& place : stores.all()) kept = drom::bench::bench(place) && kept;
-  return kept ? 0 : 1;
+  return drom::bench::verdict(kept);
 }

@@ -8,8 +8,10 @@ import sys
 import time
 from pathlib import Path
 
+from sizes import scaled, verdict
+
 QUICKSTART = Path(__file__).resolve().parents[1] / "examples" / "quickstart"
-RUNS = 7
+RUNS = scaled(7)
 
 
 def timed(*arguments: str) -> tuple[float, str]:
@@ -24,7 +26,7 @@ def main() -> int:
     once = statistics.median(timed("test")[0] for _ in range(RUNS))
     trials = json.loads(proofs[0][1])["trials"]
     print(f"prove: {trials} trials in {took:.2f} s (promise 10), {took / once:.0f} times one test ({once * 1000:.0f} ms)")
-    return 0 if took < 10 else 1
+    return verdict(took < 10)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "observe/counters.hpp"
 
 namespace drom::bench {
@@ -136,7 +137,7 @@ bool bench() {
 }  // namespace
 }  // namespace drom::bench
 
-int main() { return drom::bench::bench() ? 0 : 1; }
+int main() { return drom::bench::verdict(drom::bench::bench()); }
 #else
 int main() { return 0; }
 #endif

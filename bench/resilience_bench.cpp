@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "bare/verdict.hpp"
 #include "drom/app.hpp"
 #include "drom/spi/build_context.hpp"
 #include "rt/environment.hpp"
@@ -61,7 +62,7 @@ async<> measure(BuildContext& context, std::string uri, double calls, double& ns
   ns = rounds[4];
 }
 
-int bench() {
+int compare() {
   const double scale =
       std::strtod(environment_variable("DROM_BENCH_SCALE").value_or("1").c_str(), nullptr);
   App app;
@@ -78,10 +79,10 @@ int bench() {
   std::printf("a target with its own deadline: +%.0f ns, %.1f times (promise: below 200 ns)\n",
               bounded - bare, bounded / bare);
   std::printf("any other target: +%.0f ns, %.1f times\n", plain - bare, plain / bare);
-  return bounded - bare < 200 ? 0 : 1;
+  return bench::verdict(bounded - bare < 200);
 }
 
 }  // namespace
 }  // namespace drom
 
-int main() { return drom::bench(); }
+int main() { return drom::compare(); }

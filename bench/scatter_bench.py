@@ -10,8 +10,10 @@ import sys
 import time
 from pathlib import Path
 
+from sizes import scaled, verdict
+
 EXAMPLE = Path(__file__).resolve().parent.parent / "examples" / "scatter_gather"
-RUNS = 31
+RUNS = scaled(31)
 
 
 def connect(port: int) -> http.client.HTTPConnection:
@@ -50,7 +52,7 @@ def main() -> int:
         finally:
             drom.kill()
     print(f"slowest branch {one:.1f} ms, six at once {six:.1f} ms, ratio {six / one:.3f} (promise: 1.1)")
-    return int(six > 1.1 * one)
+    return verdict(six <= 1.1 * one)
 
 
 if __name__ == "__main__":

@@ -12,8 +12,9 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-MEGABYTES = max(2, int(1024 * float(os.environ.get("DROM_BENCH_SCALE", "1"))))
-ROUNDS = 3
+from sizes import ROUNDS, scaled, verdict
+
+MEGABYTES = scaled(1024, 2)
 TARGET = 0.7
 CIPHER = "aes128-gcm@openssh.com"
 WRITE_BYTES = 255 * 1024  # the most that OpenSSH takes
@@ -97,7 +98,7 @@ def main() -> int:
         down = race("download beside sftp", lambda: drom(REMOTE, here, local), lambda: openssh(f"get {remote} {local}"), local)
         remote.rename(local)
         up = race("upload beside libssh", lambda: drom(here, REMOTE, remote), lambda: libssh(local, remote), remote)
-    return 0 if down and up else 1
+    return verdict(down and up)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,8 @@ import sys
 import tempfile
 import time
 
+from sizes import verdict
+
 ROUTE = """- route:
     from:
       uri: timer:tick?period=1h&delay=0
@@ -53,7 +55,7 @@ def main():
     took, rss, bare = (statistics.median(column) for column in zip(*runs))
     print(f"start: first log line after {took:.1f} ms (promise 10), {took / bare:.1f} times /bin/true "
           f"({bare:.2f} ms; promise 10), RSS {rss:.1f} MB (promise 15)")
-    return 0 if took < 10 and took < 10 * bare and rss < 15 else 1
+    return verdict(took < 10 and took < 10 * bare and rss < 15)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,9 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-TENANTS, IDLE_S = int(os.environ.get("TENANTS", "500")), 20
+from sizes import scaled, verdict
+
+TENANTS, IDLE_S = int(os.environ.get("TENANTS", scaled(500, 5))), scaled(20)
 PROGRAM, SERVER = os.environ["DROM_PROGRAM"], os.environ.get("DROM_TEST_POSTGRES", "")
 URL = SERVER + " dbname=drom_tenants"
 ROUTES = f"""
@@ -55,7 +57,7 @@ def measure(log: Path, pid: int, folder: str) -> list[tuple[str, float, float]]:
         assert "sent" in found, found
 
     sessions = "SELECT pid FROM pg_stat_activity WHERE application_name = 'relay'"
-    time.sleep(15)
+    time.sleep(scaled(15))
     pids = [*os.listdir(f"/proc/{pid}/task"), *sql(sessions)]
     before = cpu_seconds(pids)
     time.sleep(IDLE_S)
@@ -89,7 +91,7 @@ def main() -> int:
         figures = measure(log, relay.pid, folder)
     for name, value, limit in figures:
         print(f"{TENANTS} tenants: {name}: {value:.2f} (promise {limit:g}){'' if value <= limit else '  MISSED'}")
-    return int(any(value > limit for _, value, limit in figures))
+    return verdict(all(value <= limit for _, value, limit in figures))
 
 
 if __name__ == "__main__":

@@ -7,13 +7,15 @@ import time
 import unittest
 from pathlib import Path
 
+from sizes import scaled, verdict
+
 ROOT = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests/system"), str(ROOT / "src/eip/steps/test")]
 from throttle_load import CALLS, JOBS, PERIOD_MS, TENANTS, Load  # noqa: E402
 
 from saga_rig import Database  # noqa: E402  # isort: skip
 
-KILLS, KILL_EVERY_S, LEASE = 4, 10, "1s"
+KILLS, KILL_EVERY_S, LEASE = scaled(4), scaled(10, 2), "1s"
 
 
 def measure(store: str) -> bool:
@@ -40,7 +42,7 @@ def main() -> int:
             kept.append(measure(store))
         except unittest.SkipTest as reason:
             print(f"throttle on {store}: skipped, {reason}")
-    return 0 if all(kept) else 1
+    return verdict(all(kept))
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 
 namespace drom::bench {
 
@@ -98,5 +99,5 @@ int main() {
     race.bare.push_back(by_hand.events_per_second());
     race.engine.push_back(typed.events_per_second());
   }
-  return race.report("typed publish and handle", "events/s", 1 / 1.1) ? 0 : 1;
+  return drom::bench::verdict(race.report("typed publish and handle", "events/s", 1 / 1.1));
 }

@@ -19,9 +19,11 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from sizes import ROUNDS, scaled, verdict
+
 PROGRAM, SERVER = os.environ["DROM_PROGRAM"], os.environ.get("DROM_TEST_POSTGRES", "")
 URL = f"{SERVER} dbname=webhooks_bench sslmode=disable"
-CUSTOMERS, EVENTS, STEADY_RATE, STEADY_S = 10_000, 100_000, 1000, 20
+CUSTOMERS, EVENTS, STEADY_RATE, STEADY_S = scaled(10_000, 1000), scaled(100_000, 2000), 1000, scaled(20)
 SECRET = "whsec_c2VjcmV0LW9mLXRoZS1iZW5jaG1hcms="
 DATABASE = f'- beans: [{{name: db, type: drom.postgres, properties: {{url: "{URL}"}}}}]'
 WEBHOOKS = """
@@ -202,8 +204,8 @@ def idle(customers: int) -> tuple[float, float]:
         run.start()
         time.sleep(2)
         before = run.cpu_s()
-        time.sleep(5)
-        return (run.cpu_s() - before) / 5, run.peak_mb()
+        time.sleep(scaled(5))
+        return (run.cpu_s() - before) / scaled(5), run.peak_mb()
 
 
 def main() -> int:
@@ -212,13 +214,13 @@ def main() -> int:
         return 0
     (plain, _), (rate, drain_mb) = drain(ONE_URL), drain(WEBHOOKS)
     print(f"backlog: to one URL {plain:,.0f}/s, to the healthy endpoints {rate:,.0f}/s: {rate / plain:.2f}; {drain_mb:.0f} MB", flush=True)
-    slowdown = max(statistics.median(ratio() for _ in range(3)) for ratio in (p99_ratio, refusal_ratio))
+    slowdown = max(statistics.median(ratio() for _ in range(ROUNDS)) for ratio in (p99_ratio, refusal_ratio))
     longest, burst_rate, burst_mb = burst()
     print(f"burst at {burst_rate:,.0f}/s: the others wait up to {longest * 1000:.0f} ms; {burst_mb:.0f} MB", flush=True)
     (none, none_mb), (many, many_mb) = idle(0), idle(CUSTOMERS)
     print(f"idle: without endpoints {none:.2%} of a core and {none_mb:.0f} MB, with all {many:.2%} and {many_mb:.0f} MB")
     sql("DROP DATABASE webhooks_bench WITH (FORCE)", SERVER)
-    return 0 if rate >= plain / 2 and slowdown <= 2 and longest < 1 and max(drain_mb, burst_mb) < 100 and many < none + 0.002 else 1
+    return verdict(rate >= plain / 2 and slowdown <= 2 and longest < 1 and max(drain_mb, burst_mb) < 100 and many < none + 0.002)
 
 
 if __name__ == "__main__":

@@ -15,15 +15,17 @@ from pathlib import Path
 import documents
 import flows
 from channels import Topic, admin
-from commits import Postgres
+from commits import ORDER as ORDER_BODY
+from commits import Postgres, quickstart
 from cost import Cost
 from flows import BATCH, Flow, OnPostgres
 from in_memory import ORDER, RESHAPE, SPLIT
 from programs import Program, filled, free_port, new_file
 from results import require_equal
-from web import serve, wait_for_port
+from web import answer, serve, wait_for_port
 
 SMALL, IDLE_MS = 1000, 60_000
+TABLES = filled("database.yaml").read_text().partition("init: |")[2]
 RELAY_BATCH = 20  # is full before a timer writes its marks, which would make the count depend on the machine
 # The window holds the backlog. A full one can pause the consumer, which then fetches records again.
 CONSUMER = f", window: 100000, maxPollRecords: {BATCH}"
@@ -69,6 +71,18 @@ def requests(run: Run) -> None:
         program.stop()
 
 
+def posts(files: Callable[[], tuple[str | Path, ...]], done: str, run: Run) -> None:
+    """One request at a time, so that the counts do not depend on how batches form."""
+    port = free_port()
+    run.db.run(TABLES.replace("@id@", "BIGSERIAL"))
+    with serve(run.start, port, run.db.bean, *files()) as program:
+        wait_for_port(program, port)
+        for _ in range(run.backlog):
+            answer(port, "/orders", ORDER_BODY)
+        program.wait_until(lambda: run.db.run(f"SELECT count(*) FROM {done}") == [(run.backlog,)], 0.1)
+        program.stop()
+
+
 def drain(run: Run, flow: Flow) -> None:
     flow.add(run.backlog)
     with run.start(*flow.files) as program:
@@ -88,6 +102,8 @@ ROUTES: dict[str, tuple[int, Callable[[Run], None]]] = {
     "jq": (2000, partial(in_memory, "jq.yaml", ORDER, f"- setBody: {{ jq: {json.dumps(RESHAPE)} }}",
                          '{"id":7,"customer":"ada","total":880,"bulk":["7","8","9"]}')),
     "http": (2000, requests),
+    "orders": (500, partial(posts, quickstart, "shipments")),
+    "sagas": (500, partial(posts, lambda: (filled("saga.yaml"),), "work WHERE step = 'ship'")),
     "kafka": (20_000, lambda run: drain(run, flows.forward(CONSUMER))),
     "batch-postgres": (9000, lambda run: drain(run, flows.upserts(run.db, CONSUMER, batch=True))),
     "file-insert": (4000, lambda run: drain(run, flows.csv_inserts(run.db, idle_ms=IDLE_MS))),

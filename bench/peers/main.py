@@ -41,7 +41,7 @@ def main() -> int:
         record.write_text(json.dumps(latest))
     record.with_suffix(".svg").write_text(chart([Race(**race) for name in RACES for race in latest.get(name, ())]))
     print(f"\nThe chart: {record.with_suffix('.svg')}")
-    return int(missed)
+    return int(missed and "DROM_BENCH_TRIAL" not in os.environ)
 
 
 if __name__ == "__main__":
