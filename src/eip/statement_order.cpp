@@ -20,8 +20,8 @@ namespace {
 constexpr size_t kQueuedWritesMax = 2000;
 
 // Which messages can pass a step together. The later values are stricter.
-// Those in the middle become `all` while no link connects the tables (sql::Unlinked).
-enum class Together : uint8_t { all, distinct_keys, if_unlinked, none };
+// The second holds until sql::Links has a link to our tables, and the next two become `all` while it has none at all.
+enum class Together : uint8_t { all, unless_linked, distinct_keys, if_unlinked, none };
 
 struct StepCall {
   const RouteGraph::Call& call;
@@ -33,7 +33,8 @@ Together allowed_by(const StepCall& earlier, const StepCall& later) {
     return !earlier.call.source.empty() && earlier.call.source == later.call.source ? Together::none
                                                                                     : Together::all;
   if (earlier.use->meets(*later.use)) return Together::none;
-  if (earlier.use->is_own || later.use->is_own) return Together::all;
+  if (earlier.use->is_own || later.use->is_own)
+    return earlier.use->changes || later.use->changes ? Together::unless_linked : Together::all;
   if (!earlier.use->written.empty()) return Together::if_unlinked;
   return later.use->written.empty() ? Together::all : Together::distinct_keys;  // after a look-up
 }
@@ -65,23 +66,27 @@ async<> write_queued(sql::QueuedWrites& queue, Batch& batch, const Scope& scope)
 
 class StepsInOrder final : public AsyncProcessor {
  public:
-  StepsInOrder(std::unique_ptr<Pipeline> steps, Turns turns,
-               std::shared_ptr<const sql::Unlinked> unlinked)
-      : steps_(std::move(steps)), turns_(turns), unlinked_(std::move(unlinked)) {}
+  StepsInOrder(std::unique_ptr<Pipeline> steps, Together together, bool queues,
+               std::shared_ptr<const sql::Links> links)
+      : steps_(std::move(steps)), together_(together), queues_(queues), links_(std::move(links)) {}
 
   bool takes_streams() const override { return true; }
   bool takes_batches() const override { return true; }
   async<> run(Batch& batch, Scope& scope) override {
     const bool together =
-        !shares_a_unit(batch) || (unlinked_ && scope.clock.steady() < unlinked_->until);
-    return together ? steps_->run(batch, scope)
-                    : run_in_turns(steps_->steps(), turns_, batch, scope);
+        together_ == Together::unless_linked
+            ? !links_->reach_own_tables
+            : together_ != Together::none && scope.clock.steady() < links_->none_until;
+    if (together || !shares_a_unit(batch)) return steps_->run(batch, scope);
+    const Turns turns{together_ == Together::distinct_keys, queues_};
+    return run_in_turns(steps_->steps(), turns, batch, scope);
   }
 
  private:
   std::unique_ptr<Pipeline> steps_;
-  Turns turns_;
-  std::shared_ptr<const sql::Unlinked> unlinked_;  // null: the turns are needed in any case
+  Together together_;
+  bool queues_;
+  std::shared_ptr<const sql::Links> links_;
 };
 
 }  // namespace
@@ -155,12 +160,12 @@ std::unique_ptr<Pipeline> keeping_statement_order(std::unique_ptr<Pipeline> step
       together = std::max(together, allowed_by(calls[a], calls[b]));
   }
   if (together == Together::all) return steps;
-  std::shared_ptr<sql::Unlinked> unlinked;
-  if (together != Together::none && !queues) unlinked = sql::BatchBlock::of(context).unlinked;
-  if (unlinked) unlinked->wanted = true;
+  if (together == Together::if_unlinked && queues)
+    together = Together::none;  // one round trip for all steps
+  const std::shared_ptr<sql::Links>& links = sql::BatchBlock::of(context).links;
+  links->wanted |= together != Together::none;
   std::vector<Step> one;
-  one.emplace_back(std::make_unique<StepsInOrder>(
-      std::move(steps), Turns{together == Together::distinct_keys, queues}, std::move(unlinked)));
+  one.emplace_back(std::make_unique<StepsInOrder>(std::move(steps), together, queues, links));
   return std::make_unique<Pipeline>(std::move(one));
 }
 

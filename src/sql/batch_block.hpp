@@ -5,11 +5,12 @@
 
 namespace drom::sql {
 
-// Whether the statements of a block reach only the tables that they name. The block reads that from the
-// catalog when its steps would gain by it.
-struct Unlinked {
+// Whether the statements of a block reach tables that they do not name. The block reads that from the
+// catalog if the order of its statements depends on it.
+struct Links {
   bool wanted = false;
-  SteadyTime until = SteadyTime::min();
+  SteadyTime none_until = SteadyTime::min();
+  bool reach_own_tables = false;
 };
 
 struct BatchBlock {
@@ -18,7 +19,7 @@ struct BatchBlock {
   }
 
   size_t size = 1;  // 1: there is no such block
-  std::shared_ptr<Unlinked> unlinked = {};
+  std::shared_ptr<Links> links = {};
 };
 
 }  // namespace drom::sql

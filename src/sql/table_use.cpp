@@ -14,6 +14,16 @@ std::string unqualified_word(std::string_view token) {
   return ascii_lower(trim(token.substr(token.rfind('.') + 1), "\"`[]"));
 }
 
+// It has an escape, or PostgreSQL cuts it.
+bool is_odd_name(std::string_view token) {
+  constexpr size_t kNameBytesMax = 63;
+  if (token.ends_with('\'') || token.starts_with('$')) return false;
+  const std::string_view last = token.substr(token.rfind('.') + 1);
+  const auto quotes = std::ranges::count(last, '"');
+  return (quotes != 0 && quotes != 2) || last.size() > kNameBytesMax || last.find('\\') != kNone ||
+         is_one_of(last, "uescape");
+}
+
 bool is_by_key(const std::vector<std::string_view>& tokens) {
   const auto is_order = [](std::string_view one) { return one == "<" || one == ">"; };
   bool out = false;
@@ -44,6 +54,7 @@ TableUse TableUse::of(std::string_view statement, const Syntax& syntax) {
   const std::vector<std::string_view> tokens = sql_tokens(statement, &syntax);
   TableUse out;
   for (const std::string_view token : tokens) out.names.insert(unqualified_word(token));
+  out.has_odd_name = std::ranges::any_of(tokens, is_odd_name);
   out.opaque = out.ends_deferral = begins_with(tokens, "set constraints all immediate");
   if (out.ends_deferral) return out;
   const SessionState::Kind state = syntax.state_left(tokens).kind;
@@ -93,9 +104,8 @@ bool TableUse::meets(const TableUse& other) const {
          (!other.written.empty() && names.contains(other.written));
 }
 
-bool TableUse::takes_link(std::string_view name, std::string_view column) const {
-  if (column.empty()) return names.contains(unqualified_word(name));
-  return written == unqualified_word(name) &&
+bool TableUse::can_change(std::string_view table, std::string_view column) const {
+  return written == unqualified_word(table) &&
          (assigned.empty() || assigned.contains(unqualified_word(column)));
 }
 

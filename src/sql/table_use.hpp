@@ -16,8 +16,7 @@ struct TableUse {
   bool meets(const TableUse& other) const;
   // True if it names what `other` changes, as far as both tell their columns.
   bool sees(const TableUse& other) const;
-  // For a row of CatalogSql::links. An empty column stands for any use of the name.
-  bool takes_link(std::string_view name, std::string_view column) const;
+  bool can_change(std::string_view table, std::string_view column) const;
 
   std::set<std::string> names = {};  // all its words, in lower case and without a schema
   std::string written = {};          // the table that it changes
@@ -29,6 +28,7 @@ struct TableUse {
   std::set<std::string> bound = {};
   bool by_key = false;        // an UPDATE or DELETE that compares parameters only by = or IN
   bool opaque = false;        // it can depend on any statement, as a procedure or lastval() does
+  bool has_odd_name = false;  // which the catalog can spell in another way than `names`
   bool is_own = false;        // a table of the engine, which no trigger or key connects with others
   bool has_result = false;    // which can still fail its message
   bool leaves_state = false;  // such as a setting, which the rest of its transaction sees

@@ -29,9 +29,9 @@ TEST(TableUse, StatementsOnOtherTablesDoNotMeet) {
     EXPECT_FALSE(meets_insert_of_orders(statement)) << statement;
 }
 
-TEST(TableUse, OnlyAStatementThatCanChangeAKeyTakesItsLink) {
+TEST(TableUse, TellsWhichStatementsCanChangeAKey) {
   const auto takes = [](const char* statement) {
-    return TableUse::of(statement, kPostgres).takes_link("Orders", "id");
+    return TableUse::of(statement, kPostgres).can_change("Orders", "id");
   };
   for (const char* const statement :
        {"INSERT INTO orders VALUES ($1)", "INSERT INTO shop.orders (\"ID\") VALUES ($1)",

@@ -11,16 +11,15 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "compatibility"))
 
-from databases import Postgres, quoted
+from databases import Mariadb, Postgres, Sqlite, quoted
 from rig import Process
 from service import data_folder
 
 PROGRAM = ""
-# @ stands for the prefix of a case. `seen` is how many heads there were when a line was written, and `at` tells the order of the writes.
-TABLES = """CREATE TABLE @heads (id bigserial PRIMARY KEY, name integer UNIQUE, n integer DEFAULT 0,
-                         at timestamptz DEFAULT clock_timestamp());
+# @ stands for the prefix of a case. `seen` is how many heads there were when a line was written.
+TABLES = """CREATE TABLE @heads (id bigserial PRIMARY KEY, name integer UNIQUE, n integer DEFAULT 0, at timestamptz DEFAULT now());
     CREATE TABLE @lines (head bigint REFERENCES @heads ON DELETE CASCADE, name integer, seen bigint, bad integer CHECK (bad <> 1),
-                         at timestamptz DEFAULT clock_timestamp());
+                         id uuid DEFAULT gen_random_uuid(), line serial, copy bigint GENERATED ALWAYS AS IDENTITY);
     CREATE TABLE @stock (item integer PRIMARY KEY, n integer); INSERT INTO @stock VALUES (0, 0), (1, 0), (2, 0);
     CREATE TABLE @jobs (id integer PRIMARY KEY, body text, done integer DEFAULT 0);
     CREATE FUNCTION @count() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM @heads'"""
@@ -32,13 +31,21 @@ LINKS = {
     "none": ("", LINE),
     "trigger": ("CREATE FUNCTION @t() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.seen = @count(); RETURN NEW; END';"
                 "CREATE TRIGGER t BEFORE INSERT ON @lines FOR EACH ROW EXECUTE FUNCTION @t()", LINE),
-    "rule": ("CREATE RULE r AS ON INSERT TO @lines DO ALSO UPDATE @heads SET n = n + 1", LINE),
+    "rule": ("CREATE RULE r AS ON INSERT TO @lines DO ALSO UPDATE @stock SET n = n + @count()", LINE),
     "default": ("ALTER TABLE @lines ALTER seen SET DEFAULT @count()", LINE),
     "check": ("ALTER TABLE @lines ADD CHECK (seen = name OR seen <= @count())", SEES % ":#next"),
     "function": ("", SEES % "@count()"),
-    "view": ('CREATE VIEW "@All.Heads" AS TABLE @heads', SEES % '(SELECT count(*) FROM "@All.Heads")'),
+    **{f"view {name}": (f"CREATE VIEW {name} AS TABLE @heads", SEES % f"(SELECT count(*) FROM {name})")
+       for name in ('"@All Heads"', '"@All.Heads"', '"@All ""x"" Heads"', "@" + "long" * 20, 'U&"@\\0061ll"')},
+    **{call: (f"ALTER TABLE @lines ALTER seen SET DEFAULT {call} * 0", LINE)
+       for call in ("lastval()", "currval('@heads_id_seq'::text)", "nextval('@heads_id_seq'::text)", "extract(day FROM clock_timestamp())")},
+    "last value": ("", SEES % "(SELECT last_value * 0 FROM @heads_id_seq)"),
+    "xml": ("", SEES % "length(query_to_xml('SELECT count(*) FROM @heads', true, true, '')::text)"),
+    "aggregate": ("CREATE FUNCTION @add(bigint, integer) RETURNS bigint LANGUAGE sql AS 'SELECT @count()';"
+                  "CREATE AGGREGATE @total(integer) (sfunc = @add, stype = bigint)", SEES % "(SELECT @total(1))"),
     "parent": ("CREATE TABLE @above (); ALTER TABLE @heads INHERIT @above", SEES % "(SELECT count(*) FROM @above)"),
     "sequence": ("ALTER TABLE @lines ADD number bigint DEFAULT nextval('@heads_id_seq')", LINE),
+    "domain": ("CREATE DOMAIN @counted AS bigint DEFAULT @count(); ALTER TABLE @lines ALTER seen TYPE @counted", LINE),
     "foreign key": ("ALTER TABLE @lines ADD FOREIGN KEY (seen) REFERENCES @heads (name)", SEES % ":#next"),
 }
 FURTHER = [
@@ -77,16 +84,48 @@ class SharedResults(unittest.TestCase):
         with Process([PROGRAM, "run", "routes.yaml", "-D", f"drom.fastPaths={json.dumps(fast)}"], folder / "log", cwd=folder) as run:
             run.while_running(lambda: not db.rows(waiting), "all jobs have ended")
             self.assertEqual(run.stop(), 0)
-        queries = ["SELECT l.name, seen, h.name AS head, n FROM @lines AS l JOIN @heads AS h ON h.id = head ORDER BY l.at",
+        queries = ["SELECT l.name, seen, h.name AS head, n FROM @lines AS l JOIN @heads AS h ON h.id = head ORDER BY line",
                    "SELECT name FROM @heads ORDER BY id", "TABLE @stock ORDER BY item", "SELECT id, done FROM @jobs ORDER BY id"]
         events = ["SELECT event_id, key, type, payload FROM outbox_@events ORDER BY id"]
-        between = "SELECT 1 FROM @lines AS l JOIN @heads AS h ON h.id = head JOIN @heads AS o ON o.at > h.at AND o.at < l.at"
+        between = "SELECT 1 FROM @lines AS l JOIN @heads AS h ON h.id = head " \
+                  "JOIN @heads AS o ON o.xmin = h.xmin AND o.cmin::text::int BETWEEN h.cmin::text::int + 1 AND l.cmin::text::int"
         return ({prefix: [db.rows(query.replace("@", prefix)) for query in queries + events * (prefix in sends)] for prefix in cases},
                 {prefix: bool(db.rows(between.replace("@", prefix))) for prefix in cases}, run.log())
 
     def test_generated_blocks(self):
+        self.compare([*(link for link in LINKS if link != "domain"), *["none"] * 10])
+
+    def test_a_domain_counts_for_the_whole_database(self):
+        self.compare(["domain"] * 3)
+
+    def test_triggers_and_the_outbox(self):
+        """A trigger adds to the outbox that the route writes, and on PostgreSQL one of the outbox keeps the last event of a key."""
+        event = "INSERT INTO outbox_events (payload) VALUES ('added')"
+        function = "CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN {}; RETURN NEW; END $$;"
+        after = "CREATE TRIGGER t AFTER INSERT ON {} FOR EACH ROW {}"
+        folder = Path(self.enterContext(data_folder()))
+        postgres, mariadb, sqlite = (self.enterContext(contextlib.closing(db)) for db in (Postgres(), Mariadb(), Sqlite(folder)))
+        added = [payload for number in range(20) for payload in ("added", str(number))]
+        for db, trigger, expected in (
+                (sqlite, after.format("heads", f"BEGIN {event}; END"), added), (mariadb, after.format("heads", event), added),
+                (postgres, function.format(event) + after.format("heads", "EXECUTE FUNCTION f()"), added),
+                (postgres, function.format("DELETE FROM outbox_events WHERE id <> NEW.id") +
+                 after.format("outbox_events", "EXECUTE FUNCTION f()"), ["19"])):
+            steps = [{"transacted": {"batch": 100}}, {"to": "sql:INSERT INTO heads VALUES (:#n) RETURNING n?outputType=SelectOne"},
+                     {"to": "outbox:events"}]
+            polled = {"uri": "sql:SELECT n FROM jobs ORDER BY n?initialDelay=0&repeatCount=1", "steps": steps}
+            (folder / "routes.yaml").write_text(json.dumps([{"beans": [db.bean]}, {"from": polled}], indent=1))
+            (db if db is sqlite else db.emptied()).run(
+                subprocess.check_output([PROGRAM, "ddl", "routes.yaml"], cwd=folder, text=True) +
+                "CREATE TABLE heads (n integer); CREATE TABLE jobs (n integer); INSERT INTO jobs VALUES " +
+                ", ".join(f"({number})" for number in range(20)))
+            db.run(trigger)
+            subprocess.run([PROGRAM, "run", "routes.yaml", "--max-messages", "20"], cwd=folder, check=True, capture_output=True)
+            self.assertEqual([row["payload"] for row in db.rows("SELECT payload FROM outbox_events ORDER BY id")], expected, trigger)
+
+    def compare(self, kinds):
         dice = random.Random(os.environ.get("DROM_SEED", "1"))
-        links = {f"c{number}_": link for number, link in enumerate([*LINKS, *["none"] * 10])}
+        links = {f"c{number}_": link for number, link in enumerate(kinds)}
         cases = {prefix: case(prefix, link, dice) for prefix, link in links.items()}
         db = self.enterContext(contextlib.closing(Postgres()))
         (fast, shared, log), (slow, never, _) = (self.outcome(db, cases, way) for way in (True, False))
@@ -94,7 +133,7 @@ class SharedResults(unittest.TestCase):
             with self.subTest(link, route=cases[prefix][1]):
                 self.assertEqual(fast[prefix], slow[prefix])
                 self.assertEqual((shared[prefix], never[prefix]), (link == "none", False))
-                self.assertEqual(f"[{prefix}] the messages of a batch share their commit but not all" in log, link != "none")
+                self.assertEqual(f"[{prefix}] the messages of a batch take its statements in turn" in log, link != "none")
         self.assertTrue(any(row["done"] == 2 for rows in slow.values() for row in rows[3]), "no message has failed")
 
 

@@ -87,6 +87,8 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
   sql::TableUse table_use() const override {
     sql::TableUse out =
         sql::TableUse::of("INSERT INTO " + options_.table, sql::Syntax::of(database_.dialect()));
+    out.names.merge(
+        sql::TableUse::of(log_table(options_.table), sql::Syntax::of(database_.dialect())).names);
     out.is_own = true;
     out.has_result = options_.tableless;
     return out;
@@ -208,15 +210,14 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
   }
 
   // Returns the first member of each command. Since an error then names only that one, rows are joined
-  // only where the messages run again singly after a failure.
+  // only in a shared attempt, whose messages run again after a failure.
   std::vector<Exchange*> join_rows(std::vector<sql::Command>& commands,
                                    const std::vector<Exchange*>& members) {
     const auto is_large = [](const sql::Command& one) {
       return footprint(one.params[3]) + footprint(one.params[4]) > kJoinedBytesMax;
     };
-    if (members.size() == 1 || options_.tableless ||
-        !sql::Syntax::of(database_.dialect()).pipelines ||
-        (members.front()->unit && !attached<BatchMember>(*members.front())) ||
+    const auto member = attached<BatchMember>(*members.front());
+    if (!member || !member->plain_tables || options_.tableless ||
         std::ranges::any_of(commands, is_large))
       return members;
     std::vector<Exchange*> out;

@@ -19,6 +19,7 @@
 #include "eip/steps/transacted/unit_deadline.hpp"
 #include "model/error_place.hpp"
 #include "rt/route_units.hpp"
+#include "spi/attachments/batched.hpp"
 #include "spi/attachments/held_permits.hpp"
 #include "spi/attachments/recall.hpp"
 #include "spi/load/send_targets.hpp"
@@ -122,6 +123,9 @@ class Transacted final : public AsyncProcessor {
   async<> join_attempt(Batch& batch, Scope& scope) {
     const bool allowed = co_await sharing_.allows(scope);
     if (!allowed) scope.attempt->refuse();
+    for (const Exchange& exchange : batch)
+      if (const auto member = attached<BatchMember>(exchange))
+        member->plain_tables = sharing_.has_plain_tables();
     const SharedAttempt::Transaction transaction{units_, isolation_,
                                                  plan_.for_unit(batch.front()).only_sql, probe_};
     co_await scope.attempt->run_in_transaction(*children_, batch, scope, transaction);
@@ -333,9 +337,9 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
   const std::string_view ref = bean_name(config.text("ref"));
   const size_t first_call = RouteGraph::of(context).next_call();
   const auto batch = static_cast<size_t>(config.integer("batch"));
-  const auto unlinked = std::make_shared<sql::Unlinked>();
+  const auto links = std::make_shared<sql::Links>();
   sql::BatchBlock& block = sql::BatchBlock::of(context);
-  const sql::BatchBlock outer = std::exchange(block, {.size = batch, .unlinked = unlinked});
+  const sql::BatchBlock outer = std::exchange(block, {.size = batch, .links = links});
   std::unique_ptr<Pipeline> children = context.parts().pipeline(spec.steps, unit_of(ref));
   block = outer;
   const auto calls = RouteGraph::of(context).calls().subspan(first_call);
@@ -368,7 +372,7 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
         .isolation = isolation_of(config.text("isolation")),
         .batch = batch,
         .trip_max = FastPaths::of(context).on ? batch : 1,
-        .sharing = SharingCheck(batch > 1 ? calls : calls.first(0), unlinked),
+        .sharing = SharingCheck(batch > 1 ? calls : calls.first(0), links),
         .streams = has_streaming_split(spec, context.registry()),
         .mark = joins ? mark_of_block(context) : nullptr};
     return Step(std::make_unique<Transacted>(

@@ -62,8 +62,9 @@ struct CatalogSql {
   // Returns the cure and the reason for each setting of the database that the stores lack.
   Piece<0> lacks_setting;
   Piece<0> checked_at_commit;  // the names of the tables that have a deferred constraint
-  // The names through which a statement can reach tables that it does not name: a view, a function or
-  // a table, and a column if only a change of that one does. Empty: any name can.
+  // What can link statements with the words $1, each between blanks, to tables that they do not name.
+  // Returns a name, a column if only a change of that one counts, the cause, and 1 if it can also reach
+  // the engine's tables; those come first. It finds all links only where Syntax::pipelines holds.
   Piece<0> links;
   // Has a row if the table $1 can give a new row the number of a deleted one. Empty: none does.
   Piece<0> reuses_numbers;

@@ -7,8 +7,8 @@
 namespace drom {
 
 SharingCheck::SharingCheck(std::span<const RouteGraph::Call> calls,
-                           std::shared_ptr<sql::Unlinked> unlinked)
-    : unlinked_(std::move(unlinked)) {
+                           std::shared_ptr<sql::Links> links)
+    : links_(std::move(links)) {
   for (const RouteGraph::Call& call : calls) {
     const auto* const user =
         call.producer ? interface_of<sql::UsesTables>(*call.producer) : nullptr;
@@ -22,7 +22,7 @@ SharingCheck::SharingCheck(std::span<const RouteGraph::Call> calls,
     all_.opaque |= use.opaque;
     all_.names.insert(use.written);
     if (use.changes) all_.changes = use.changes;
-    if (!use.is_own) statements_.push_back(use);
+    statements_.push_back(use);
   }
 }
 
@@ -40,28 +40,39 @@ async<bool> SharingCheck::allows(const Scope& scope) {
         scope.route,
         "messages do not share the transaction of the block with `batch`, because " + obstacle);
   allowed = obstacle.empty();
-  if (allowed && unlinked_->wanted && all_.changes) co_await note_links(scope);
+  if (allowed && links_->wanted && all_.changes) co_await note_links(scope);
   co_return allowed;
 }
 
 async<> SharingCheck::note_links(const Scope& scope) {
-  const auto& query = sql::Syntax::of(all_.changes->dialect()).catalog.links;
-  if (!query) co_return;
-  const Result<sql::Rows> links = co_await all_.changes->execute(query(), List());
+  const sql::Syntax& syntax = sql::Syntax::of(all_.changes->dialect());
+  if (!syntax.catalog.links) co_return;
+  std::string words = " ";
+  for (const sql::TableUse& one : statements_)
+    for (const std::string& name : one.names) words += name + ' ';
+  const Result<sql::Rows> links =
+      co_await all_.changes->execute(syntax.catalog.links(), List(1, Value(words)));
   std::string found = links ? "" : "the catalog cannot be read: " + links.error().what;
-  for (size_t i = 0; links && found.empty() && i < links->rows.size(); ++i) {
-    const std::string name = links->rows[i][0].to_text(), column = links->rows[i][1].to_text();
-    const auto takes = [&](const sql::TableUse& one) { return one.takes_link(name, column); };
-    if (std::ranges::none_of(statements_, takes)) continue;
-    found = column.empty() ? name + " can lead from one statement to the table of another"
-                           : "a statement can change " + name + "." + column +
-                                 ", to which a foreign key refers";
+  if (links)
+    links_->reach_own_tables = std::ranges::any_of(statements_, &sql::TableUse::has_odd_name);
+  if (links && links_->reach_own_tables)
+    found = "a name has an escape, a dot or more than 63 bytes";
+  for (size_t i = 0; found.empty() && i < links->rows.size(); ++i) {
+    const List& row = links->rows[i];
+    const auto changes = [&](const sql::TableUse& one) {
+      return one.can_change(row[0].raw(), row[1].raw());
+    };
+    if (!row[1].is_null() && std::ranges::none_of(statements_, changes)) continue;
+    found = row[0].to_text() + " " + row[2].to_text();
+    links_->reach_own_tables = row[3].to_text() == "1";
   }
-  unlinked_->until = found.empty() ? known_until_ : SteadyTime::min();
-  if (std::exchange(link_, found) != found && !found.empty())
-    scope.log.info(
-        scope.route,
-        "the messages of a batch share their commit but not all round trips, because " + found);
+  has_plain_tables_ = links && syntax.pipelines && !links_->reach_own_tables;
+  links_->none_until = found.empty() && syntax.pipelines ? known_until_ : SteadyTime::min();
+  const bool matters = links_->reach_own_tables ||
+                       std::ranges::count(statements_, false, &sql::TableUse::is_own) > 1;
+  if (std::exchange(link_, found) != found && !found.empty() && matters)
+    scope.log.info(scope.route,
+                   "the messages of a batch take its statements in turn, because " + found);
 }
 
 std::string SharingCheck::written_obstacle() const {

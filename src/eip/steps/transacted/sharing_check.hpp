@@ -10,24 +10,26 @@ namespace drom {
 
 class SharingCheck {
  public:
-  // `calls` are those of the block. allows() keeps `unlinked` up to date.
+  // `calls` are those of the block. allows() keeps `links` up to date.
   explicit SharingCheck(std::span<const RouteGraph::Call> calls,
-                        std::shared_ptr<sql::Unlinked> unlinked = nullptr);
+                        std::shared_ptr<sql::Links> links = nullptr);
 
   // What the statements themselves show; empty if there is nothing.
   std::string written_obstacle() const;
   // Reads the catalog once a minute, and logs each new obstacle. False also while it cannot be read.
   async<bool> allows(const Scope& scope);
+  bool has_plain_tables() const { return has_plain_tables_; }  // see BatchMember
 
  private:
   // Empty if there is none.
   async<Result<std::string>> find_obstacle() const;
   async<> note_links(const Scope& scope);
 
-  sql::TableUse all_;                      // of all statements; its names are the written tables
-  std::vector<sql::TableUse> statements_;  // on the user's tables
-  std::shared_ptr<sql::Unlinked> unlinked_;
+  sql::TableUse all_;  // of all statements; its names are the written tables
+  std::vector<sql::TableUse> statements_;
+  std::shared_ptr<sql::Links> links_;
   std::string obstacle_, link_;
+  bool has_plain_tables_ = false;
   SteadyTime known_until_ = SteadyTime::min();
 };
 

@@ -75,7 +75,10 @@ constexpr CatalogSql kMysqlCatalog = {
     .explain = explain_plainly,
     .lacks_setting = "",
     .checked_at_commit = "",
-    .links = "",
+    .links =
+        "SELECT event_object_table, NULL, 'has a trigger', 1 FROM information_schema.triggers WHERE "
+        "event_object_schema = database() AND locate(CAST(concat(' ', lower(event_object_table), ' ') AS binary), "
+        "CAST($1 AS binary)) > 0",
     .reuses_numbers = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "

@@ -75,6 +75,35 @@ Command postgres_indexes(std::string table) {
       {std::move(table)}};
 }
 
+// A function is harmless only if it is known to be. `trees` has all expressions that run without being
+// named, but for the counter that a table owns. Those of domains, casts and operators count for every name.
+constexpr char kLinks[] =
+    R"(WITH f AS (SELECT p.oid, proname FROM pg_proc AS p JOIN pg_language AS l ON l.oid = prolang
+  WHERE NOT (proname::text ~ '^(random|gen_random_uuid|uuid_generate_v.|uuidv.)$' OR (prokind <> 'a' OR p.oid < 16384) AND
+    (provolatile = 'i' OR provolatile = 's' AND (p.oid < 16384 OR lanname = 'c') AND proname::text !~ '_to_xml'))),
+t AS (SELECT * FROM pg_class WHERE strpos($1::text, ' ' || lower(relname::text COLLATE "C") || ' ') > 0
+  AND relkind IN ('r', 'p', 'v', 'f', 'S') AND relnamespace <> 'information_schema'::regnamespace),
+trees(name, tree) AS (
+  SELECT relname, CASE WHEN EXISTS (SELECT 1 FROM pg_depend AS d JOIN pg_depend AS s ON (s.classid, s.objid) = (d.refclassid, d.refobjid)
+      WHERE (d.classid, d.objid) = (a.tableoid, a.oid) AND s.refobjid = t.oid AND s.deptype = 'a')
+    THEN regexp_replace(adbin::text, 'funcid ' || 'pg_catalog.nextval'::regproc::oid || ' ', '') ELSE adbin::text END
+  FROM t JOIN pg_attrdef AS a ON adrelid = t.oid
+  UNION ALL SELECT relname, conbin::text FROM t JOIN pg_constraint ON conrelid = t.oid
+  UNION ALL SELECT typname, concat(typdefaultbin, conbin) FROM pg_type AS y LEFT JOIN pg_constraint ON contypid = y.oid WHERE typtype = 'd'
+  UNION ALL SELECT 'a cast', 'funcid ' || castfunc FROM pg_cast WHERE oid >= 16384
+  UNION ALL SELECT oprname, 'funcid ' || oprcode::oid FROM pg_operator WHERE oid >= 16384)
+SELECT relname::text, NULL::text, CASE WHEN relkind <> 'r' THEN 'is no plain table' WHEN relrowsecurity THEN 'has row security'
+    ELSE 'has a trigger, a rule, a parent or a child' END, 1 FROM t
+  WHERE relkind <> 'r' OR relhasrules OR relrowsecurity OR relhassubclass OR EXISTS (SELECT 1 FROM pg_inherits WHERE inhrelid = t.oid)
+    OR EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = t.oid AND NOT tgisinternal)
+UNION SELECT name::text, NULL, 'calls ' || proname, (proname <> 'clock_timestamp')::integer
+  FROM trees, regexp_matches(tree, 'funcid ([0-9]+)', 'g') AS m JOIN f ON f.oid = m[1]::oid
+UNION SELECT proname::text, NULL, 'is a function that can depend on other statements', (proname <> 'clock_timestamp')::integer FROM f
+  WHERE strpos($1::text, ' ' || lower(proname::text COLLATE "C") || ' ') > 0
+UNION SELECT relname::text, CASE WHEN attgenerated = '' THEN attname::text END, 'can get a new ' || attname || ', to which a foreign key refers', 0
+  FROM t JOIN pg_constraint ON confrelid = t.oid JOIN pg_attribute ON attrelid = t.oid AND attnum = ANY (confkey)
+ORDER BY 4 DESC)";
+
 Command explain_verbose(Command statement) {
   return {"EXPLAIN VERBOSE " + statement.sql, std::move(statement.params)};
 }
@@ -113,24 +142,7 @@ UNION SELECT above FROM t JOIN (SELECT inhrelid, inhparent FROM pg_inherits
   UNION ALL SELECT refobjid, ev_class FROM pg_rewrite AS r JOIN pg_depend ON objid = r.oid
   WHERE classid = 'pg_rewrite'::regclass AND refclassid = 'pg_class'::regclass) AS e(oid, above) USING (oid))
 SELECT DISTINCT relname::text FROM t JOIN pg_class USING (oid))",
-    // A default or a check can call a function, and a default can draw from another table's sequence.
-    .links =
-        R"(WITH own AS (SELECT oid FROM pg_namespace WHERE nspname NOT IN ('pg_catalog', 'information_schema')),
-f AS (SELECT p.oid, proname FROM pg_proc AS p JOIN pg_language AS l ON l.oid = prolang
-  WHERE pronamespace IN (TABLE own) AND provolatile <> 'i' AND lanname NOT IN ('c', 'internal')),
-callers AS (SELECT o.rel FROM (SELECT tableoid, oid, adrelid FROM pg_attrdef
-    UNION ALL SELECT tableoid, oid, conrelid FROM pg_constraint WHERE contype = 'c') AS o(kind, id, rel)
-  JOIN pg_depend AS d ON d.classid = o.kind AND d.objid = o.id AND d.refobjid <> o.rel
-  WHERE d.refclassid = 'pg_proc'::regclass AND d.refobjid IN (SELECT oid FROM f)
-    OR d.refclassid = 'pg_class'::regclass AND NOT EXISTS (SELECT 1 FROM pg_depend AS s
-      WHERE s.classid = d.refclassid AND s.objid = d.refobjid AND s.refobjid = o.rel))
-SELECT relname::text, NULL::text FROM pg_class WHERE relnamespace IN (TABLE own) AND relkind IN ('r', 'p', 'v', 'f')
-  AND (relkind <> 'r' OR relhasrules OR relrowsecurity OR relhassubclass OR oid IN (TABLE callers
-    UNION ALL SELECT inhrelid FROM pg_inherits UNION ALL SELECT tgrelid FROM pg_trigger WHERE NOT tgisinternal))
-UNION SELECT proname::text, NULL FROM f UNION VALUES ('nextval', NULL), ('setval', NULL)
-UNION SELECT relname::text, CASE WHEN attgenerated = '' THEN attname::text END FROM pg_constraint
-  JOIN pg_class AS c ON c.oid = confrelid JOIN pg_attribute ON attrelid = confrelid AND attnum = ANY (confkey)
-  WHERE contype = 'f')",
+    .links = kLinks,
     .reuses_numbers = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "

@@ -71,7 +71,9 @@ constexpr CatalogSql kSqliteCatalog = {
     .checked_at_commit =
         R"(WITH t AS (SELECT name FROM sqlite_master WHERE type = 'table' AND sql LIKE '%INITIALLY%DEFERRED%')
 SELECT name FROM t UNION SELECT k."table" FROM t, pragma_foreign_key_list(t.name) AS k)",
-    .links = "",
+    .links =
+        "SELECT tbl_name, NULL, 'has a trigger', 1 FROM sqlite_master WHERE type = 'trigger' AND "
+        "instr($1, ' ' || lower(tbl_name) || ' ') > 0",
     .reuses_numbers =
         "SELECT 1 FROM sqlite_master WHERE name = $1 COLLATE NOCASE AND sql NOT LIKE '%AUTOINCREMENT%'",
     .all_columns =
