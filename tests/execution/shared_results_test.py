@@ -1,5 +1,6 @@
 """Statements whose results later steps read share their round trips on PostgreSQL, unless something links their tables. Either way
 the rows are those of drom.fastPaths=false. Arguments: the program `drom`. DROM_SEED chooses the blocks and the messages."""
+import collections
 import contextlib
 import json
 import os
@@ -122,6 +123,19 @@ class SharedResults(unittest.TestCase):
             db.run(trigger)
             subprocess.run([PROGRAM, "run", "routes.yaml", "--max-messages", "20"], cwd=folder, check=True, capture_output=True)
             self.assertEqual([row["payload"] for row in db.rows("SELECT payload FROM outbox_events ORDER BY id")], expected, trigger)
+
+    def test_the_events_of_a_batch_share_statements_in_each_mode(self):
+        folder, db = Path(self.enterContext(data_folder())), self.enterContext(contextlib.closing(Postgres()))
+        for mode, table in ("claim", "outbox_events"), ("log", "outbox_events_log"):
+            db.emptied().run("CREATE TABLE heads (id serial)")
+            steps = [{"transacted": {"batch": 100}}, {"to": "sql:INSERT INTO heads DEFAULT VALUES RETURNING id?outputType=SelectOne"},
+                     {"to": f"outbox:events?mode={mode}"}]
+            polled = {"uri": "sql:SELECT generate_series(1, 39)?initialDelay=0&repeatCount=1", "steps": steps}
+            (folder / "routes.yaml").write_text(json.dumps([{"beans": [db.bean]}, {"from": polled}], indent=1))
+            subprocess.run([PROGRAM, "run", "routes.yaml", "--max-messages", "39"], cwd=folder, check=True, capture_output=True)
+            rows = db.rows(f"SELECT payload, cmin::text FROM {table} ORDER BY id")
+            self.assertEqual([row["payload"] for row in rows], [str(number) for number in range(1, 40)])
+            self.assertEqual(list(collections.Counter(row["cmin"] for row in rows).values()), [16, 16, 4, 1, 1, 1], mode)
 
     def compare(self, kinds):
         dice = random.Random(os.environ.get("DROM_SEED", "1"))

@@ -77,6 +77,7 @@ Command postgres_indexes(std::string table) {
 
 // A function is harmless only if it is known to be. `trees` has all expressions that run without being
 // named, but for the counter that a table owns. Those of domains, casts and operators count for every name.
+// The log of an outbox reads a sequence of its own in a default.
 constexpr char kLinks[] =
     R"(WITH f AS (SELECT p.oid, proname FROM pg_proc AS p JOIN pg_language AS l ON l.oid = prolang
   WHERE NOT (proname::text ~ '^(random|gen_random_uuid|uuid_generate_v.|uuidv.)$' OR (prokind <> 'a' OR p.oid < 16384) AND
@@ -92,11 +93,12 @@ trees(name, tree) AS (
   UNION ALL SELECT typname, concat(typdefaultbin, conbin) FROM pg_type AS y LEFT JOIN pg_constraint ON contypid = y.oid WHERE typtype = 'd'
   UNION ALL SELECT 'a cast', 'funcid ' || castfunc FROM pg_cast WHERE oid >= 16384
   UNION ALL SELECT oprname, 'funcid ' || oprcode::oid FROM pg_operator WHERE oid >= 16384)
-SELECT relname::text, NULL::text, CASE WHEN relkind <> 'r' THEN 'is no plain table' WHEN relrowsecurity THEN 'has row security'
-    ELSE 'has a trigger, a rule, a parent or a child' END, 1 FROM t
-  WHERE relkind <> 'r' OR relhasrules OR relrowsecurity OR relhassubclass OR EXISTS (SELECT 1 FROM pg_inherits WHERE inhrelid = t.oid)
-    OR EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = t.oid AND NOT tgisinternal)
-UNION SELECT name::text, NULL, 'calls ' || proname, (proname <> 'clock_timestamp')::integer
+SELECT relname::text, NULL::text, CASE WHEN relkind NOT IN ('r', 'p') THEN 'is no table' WHEN relrowsecurity THEN 'has row security'
+    ELSE 'has a trigger or a rule' END, 1 FROM t
+  WHERE relkind NOT IN ('r', 'p') OR relhasrules OR relrowsecurity OR EXISTS (SELECT 1 FROM pg_trigger WHERE NOT tgisinternal
+    AND tgrelid IN (SELECT t.oid UNION ALL SELECT inhrelid FROM pg_inherits WHERE inhparent = t.oid))
+UNION SELECT relname::text, NULL, 'has partitions or a parent', 0 FROM t JOIN pg_inherits ON t.oid IN (inhrelid, inhparent)
+UNION SELECT name::text, NULL, 'calls ' || proname, (proname NOT IN ('clock_timestamp', 'pg_sequence_last_value'))::integer
   FROM trees, regexp_matches(tree, 'funcid ([0-9]+)', 'g') AS m JOIN f ON f.oid = m[1]::oid
 UNION SELECT proname::text, NULL, 'is a function that can depend on other statements', (proname <> 'clock_timestamp')::integer FROM f
   WHERE strpos($1::text, ' ' || lower(proname::text COLLATE "C") || ' ') > 0
