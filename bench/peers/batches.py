@@ -54,7 +54,7 @@ def bare_postgres(keys: int = KEYS) -> Side:
         return count / (time.perf_counter() - begin)
 
     rate(scaled(KEYS))
-    yield partial(rate, scaled(100_000))
+    yield partial(rate, scaled(50_000))
     db.check_stock(sent, keys or sent)
 
 
@@ -64,7 +64,7 @@ def bare_mariadb() -> Side:
 
     def rate() -> float:
         nonlocal sent
-        first, sent = sent, sent + 2 * scaled(100_000)
+        first, sent = sent, sent + 2 * scaled(50_000)
         with java(MARIADB, "BareUpserts", db.jdbc, db.upsert.replace("%s", "?"), *map(str, (KEYS, BATCH, first, sent))) as program:
             return float(program.wait_for_line("rate: ")[1].split()[-1])
 
@@ -82,13 +82,13 @@ def upsert() -> Iterator[Race]:
     pooled = OnPostgres()
     pooled.bean = flows.data_source("com.zaxxer.hikari.HikariDataSource", jdbcUrl=pooled.jdbc)
     return race("Kafka to upserts on PostgreSQL with 64 consumers, records/s", "Camel with four", 2,
-                running(drom, flows.upserts(OnPostgres(), ", consumersCount: 64"), 20_000),
-                running(camel, flows.upserts(pooled, ", consumersCount: 4"), 20_000, 80_000))
+                running(drom, flows.upserts(OnPostgres(), ", consumersCount: 64"), 10_000),
+                running(camel, flows.upserts(pooled, ", consumersCount: 4"), 10_000, 80_000))
 
 
 def batch(name: str, store: type[Database], bare: Callable[[], AbstractContextManager[Callable[[], float]]]) -> Iterator[Race]:
     return race(f"Kafka to upserts on {name} in batches, records/s", "bare pipelined upserts", 0.92,
-                running(drom, flows.upserts(store(), batch=True), 100_000), bare())
+                running(drom, flows.upserts(store(), batch=True), 50_000), bare())
 
 
 def envelopes() -> Iterator[Race]:
@@ -97,7 +97,7 @@ def envelopes() -> Iterator[Race]:
         return started[-1]
 
     started: list[Program] = []
-    with running(start, flows.upserts(OnPostgres(), batch=True, envelopes=True), 100_000) as ours, bare_postgres() as theirs:
+    with running(start, flows.upserts(OnPostgres(), batch=True, envelopes=True), 50_000) as ours, bare_postgres() as theirs:
         result = Race("Debezium's envelopes with schemas to a table, records/s", "bare pipelined upserts", 0.7).run(ours, theirs)
         peak = started[0].megabytes("VmHWM")
     yield result

@@ -54,7 +54,7 @@ def kafka_to_kafka(title: str, target: float, step: str, body: Callable[[int], s
     with ours.program, theirs.program:
         require_equal(title, ours.sample(), theirs.sample())
         theirs.rate(150_000)
-        yield Race(f"{title}, records/s", "Camel", target).run(partial(ours.rate, backlog), partial(theirs.rate, 20_000))
+        yield Race(f"{title}, records/s", "Camel", target).run(partial(ours.rate, backlog), partial(theirs.rate, 10_000))
 
 
 def address() -> str:
@@ -75,7 +75,7 @@ def forwarders() -> Iterator[Race]:
     def rate(mover: Mover) -> float:
         assert isinstance(mover.target, Queue)
         mover.target.channel.queue_purge(mover.target.name)
-        return mover.rate(30_000)
+        return mover.rate(20_000)
 
     queues = [Queue() for _ in range(5)]
     route = filled("rabbit.yaml", address=address(), source=queues[0].name, target=queues[1].name, prefetch=PREFETCH)
@@ -117,7 +117,8 @@ def median_latency(mover: Mover) -> float:
         with psycopg.connect(outbox.url, autocommit=True) as db:
             for number in range(COMMITS):
                 time.sleep(max(0.0, start + number / 500 - time.perf_counter()))
-                db.execute(f"INSERT INTO {outbox.table} (key, payload) VALUES (%s, %s)", (str(number), json.dumps(time.perf_counter())))
+                db.execute(f"INSERT INTO {outbox.table} (key, type, payload) VALUES (%s, 'order.created', %s)",
+                           (str(number), json.dumps(time.perf_counter())))
 
     reader.poll(0.5)
     start = time.perf_counter()
@@ -149,7 +150,7 @@ def outbox_to_kafka() -> Iterator[Race]:
             with ours.program:
                 require_equal(f"outbox in mode {mode}", ours.sample(), expected)
                 yield Race(f"outbox to Kafka in mode {mode}, rows/s", "Debezium", target).run(
-                    partial(ours.rate, 100_000), partial(alone, partial(theirs.rate, 100_000)))
+                    partial(ours.rate, 50_000), partial(alone, partial(theirs.rate, 50_000)))
                 peaks = [mover.program.megabytes("VmHWM") for mover in (ours, theirs)]
                 yield Race(f"peak memory in mode {mode}, MB", "Debezium", 6, True, peaks[:1], peaks[1:])
                 yield Race(f"commit to Kafka in mode {mode}, median ms", "Debezium", None, True).run(
@@ -157,8 +158,8 @@ def outbox_to_kafka() -> Iterator[Race]:
 
 
 RACES: dict[str, Callable[[], Iterator[Race]]] = {
-    "kafka": partial(kafka_to_kafka, "Kafka to Kafka", 20, "", plain, 500_000),
-    "kafka-jq": partial(kafka_to_kafka, "Kafka to Kafka with a jq step", 6, JQ, lambda n: documents.order_json(str(n)), 150_000),
+    "kafka": partial(kafka_to_kafka, "Kafka to Kafka", 20, "", plain, 250_000),
+    "kafka-jq": partial(kafka_to_kafka, "Kafka to Kafka with a jq step", 6, JQ, lambda n: documents.order_json(str(n)), 75_000),
     "rabbitmq": forwarders,
     "outbox": outbox_to_kafka,
 }

@@ -95,7 +95,7 @@ def streams(connect: Connect, with_schemas: bool) -> Iterator[Race]:
         require_equal(subject, rows_in(ours.sample(), our_settings["name"]), rows_in(theirs.sample(), their_settings["name"]))
         theirs.rate(100_000 if with_schemas else 250_000)
         race = Race(f"{subject} to Kafka, rows/s", "Debezium", 1 if with_schemas else 1.5)
-        yield race.run(partial(ours.rate, 100_000), partial(theirs.rate, 100_000))
+        yield race.run(partial(ours.rate, 50_000), partial(theirs.rate, 50_000))
         peaks = [mover.program.megabytes("VmHWM") for mover in (ours, theirs)]
         if not with_schemas:
             yield Race("peak memory for the changes, MB", "Debezium", 5, True, peaks[:1], peaks[1:])
