@@ -156,9 +156,11 @@ void fill_outbox(BareDatabase& db, const std::string& table, size_t rows) {
 bool Race::report(const std::string& what, const char* unit, double promise) const {
   std::vector<double> ratios;
   for (size_t i = 0; i < bare.size(); ++i) ratios.push_back(engine[i] / bare[i]);
-  const double ratio = median(ratios);
+  std::vector<double> ordered = ratios;
+  const double ratio = quantile(ordered, 0.5);
+  const auto middle = static_cast<size_t>(std::ranges::find(ratios, ratio) - ratios.begin());
   std::printf("%-22s engine %8.0f %s   bare %8.0f %s   ratio %.2f (%.2f to %.2f; promise %.2f)%s\n",
-              what.c_str(), median(engine), unit, median(bare), unit, ratio,
+              what.c_str(), engine[middle], unit, bare[middle], unit, ratio,
               *std::ranges::min_element(ratios), *std::ranges::max_element(ratios), promise,
               ratio >= promise ? "" : "  MISSED");
   std::fflush(stdout);

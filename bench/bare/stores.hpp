@@ -48,7 +48,7 @@ double seconds_since(std::chrono::steady_clock::time_point start);
 // An outbox table anew, with `rows` due rows of 200 bytes and 10,000 keys in turn.
 void fill_outbox(BareDatabase& db, const std::string& table, size_t rows);
 
-// Rates of the rounds; printed, and compared by the median of their ratios.
+// Rates of the rounds; those with the median ratio are printed and compared.
 struct Race {
   std::vector<double> bare;
   std::vector<double> engine;

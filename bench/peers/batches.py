@@ -111,7 +111,7 @@ def file(streaming: bool) -> Iterator[Race]:
 
 def computed_topic() -> Iterator[Race]:
     return race("Kafka to three topics by toD, records/s", "to", 0.5,
-                running(drom, flows.forward(computed=True), 150_000), running(drom, flows.forward(), 150_000))
+                running(drom, flows.forward(computed=True), 36_000), running(drom, flows.forward(), 36_000))
 
 
 def one_by_one() -> Iterator[Race]:

@@ -150,7 +150,7 @@ def outbox_to_kafka() -> Iterator[Race]:
             with ours.program:
                 require_equal(f"outbox in mode {mode}", ours.sample(), expected)
                 yield Race(f"outbox to Kafka in mode {mode}, rows/s", "Debezium", target).run(
-                    partial(ours.rate, 50_000), partial(alone, partial(theirs.rate, 50_000)))
+                    partial(ours.rate, 100_000), partial(alone, partial(theirs.rate, 100_000)))
                 peaks = [mover.program.megabytes("VmHWM") for mover in (ours, theirs)]
                 yield Race(f"peak memory in mode {mode}, MB", "Debezium", 6, True, peaks[:1], peaks[1:])
                 yield Race(f"commit to Kafka in mode {mode}, median ms", "Debezium", None, True).run(

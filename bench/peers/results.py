@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 SCALE = float(os.environ.get("DROM_BENCH_SCALE", "1"))  # of warm-ups and backlogs; below 1 the peers are not warm
 ROUNDS_MAX = int(os.environ.get("DROM_BENCH_ROUNDS", "25"))
-SECONDS_MAX = 40  # of a race, once it has enough rounds for an interval
+SECONDS_MAX = 60  # of a race, once it has enough rounds for an interval
 CONFIDENCE, TOLERANCE = 0.9, 0.1
 HEADER = "| Workload | drom | Beside | | Ratio (interval) | Target |\n|---|---|---|---|---|---|"
 
