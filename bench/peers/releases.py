@@ -11,7 +11,7 @@ from results import Race
 
 
 def routes() -> Iterator[Race]:
-    races = []
+    races: list[Race] = []
     for make in in_memory.RACES.values():
         races += make(beside_release=True)
         yield races[-1]

@@ -39,7 +39,8 @@ LINKS = {
     **{f"view {name}": (f"CREATE VIEW {name} AS TABLE @heads", SEES % f"(SELECT count(*) FROM {name})")
        for name in ('"@All Heads"', '"@All.Heads"', '"@All ""x"" Heads"', "@" + "long" * 20, 'U&"@\\0061ll"')},
     **{call: (f"ALTER TABLE @lines ALTER seen SET DEFAULT {call} * 0", LINE)
-       for call in ("lastval()", "currval('@heads_id_seq'::text)", "nextval('@heads_id_seq'::text)", "extract(day FROM clock_timestamp())")},
+       for call in ("lastval()", "currval('@heads_id_seq'::text)", "nextval('@heads_id_seq'::text)",
+                    "date_part('day', clock_timestamp())")},
     "last value": ("", SEES % "(SELECT last_value * 0 FROM @heads_id_seq)"),
     "xml": ("", SEES % "length(query_to_xml('SELECT count(*) FROM @heads', true, true, '')::text)"),
     "aggregate": ("CREATE FUNCTION @add(bigint, integer) RETURNS bigint LANGUAGE sql AS 'SELECT @count()';"
