@@ -17,7 +17,7 @@ from pathlib import Path
 
 from sizes import ROUNDS, scaled, verdict
 
-EVENTS, CUSTOMERS, DEAD, SLOW = int(os.environ.get("EVENTS", scaled(100_000, 1000))), 1000, 100, 10
+EVENTS, CUSTOMERS, DEAD, SLOW = int(os.environ.get("EVENTS", scaled(100_000, 2000))), 1000, 100, 10
 RECEIVER = """
 - route: { id: healthy, from: { uri: "platform-http:/healthy/{id}", steps: [ { setBody: { constant: "" } } ] } }
 - from: { uri: "platform-http:/spare/{id}", steps: [ { setBody: { constant: "" } } ] }

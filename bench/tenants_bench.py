@@ -12,7 +12,7 @@ from pathlib import Path
 
 from sizes import scaled, verdict
 
-TENANTS, IDLE_S = int(os.environ.get("TENANTS", scaled(500, 5))), scaled(20)
+TENANTS, IDLE_S = int(os.environ.get("TENANTS", scaled(500, 20))), scaled(20)
 PROGRAM, SERVER = os.environ["DROM_PROGRAM"], os.environ.get("DROM_TEST_POSTGRES", "")
 URL = SERVER + " dbname=drom_tenants"
 ROUTES = f"""
