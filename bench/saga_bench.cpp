@@ -4,6 +4,7 @@
 // Items a second in sagas of 1,000 items against sagas of 100, done and then compensated. Promise: 90 %.
 // Rounds a second in a saga of 10,000 rounds against sagas of ten, with as many rows. Promise: 90 %.
 #include "bare/stores.hpp"
+#include "bare/verdict.hpp"
 #include "drom/dsl/saga.hpp"
 #include "observe/spd_log.hpp"
 #include "outbox/table/sql.hpp"
@@ -187,6 +188,6 @@ bool bench(const StorePlace& place) {
 
 int main() {
   const drom::bench::Stores stores;
-  return std::ranges::count_if(stores.all(), drom::bench::bench) == std::ssize(stores.all()) ? 0
-                                                                                             : 1;
+  return drom::bench::verdict(std::ranges::count_if(stores.all(), drom::bench::bench) ==
+                              std::ssize(stores.all()));
 }
