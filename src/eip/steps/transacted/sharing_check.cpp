@@ -53,8 +53,8 @@ async<> SharingCheck::note_links(const Scope& scope) {
   const Result<sql::Rows> links =
       co_await all_.changes->execute(syntax.catalog.links(), List(1, Value(words)));
   std::string found = links ? "" : "the catalog cannot be read: " + links.error().what;
-  if (links)
-    links_->reach_own_tables = std::ranges::any_of(statements_, &sql::TableUse::has_odd_name);
+  links_->reach_own_tables =
+      !links || std::ranges::any_of(statements_, &sql::TableUse::has_odd_name);
   if (links && links_->reach_own_tables)
     found = "a name has an escape, a dot or more than 63 bytes";
   for (size_t i = 0; found.empty() && i < links->rows.size(); ++i) {
@@ -66,7 +66,7 @@ async<> SharingCheck::note_links(const Scope& scope) {
     found = row[0].to_text() + " " + row[2].to_text();
     links_->reach_own_tables = row[3].to_text() == "1";
   }
-  has_plain_tables_ = links && syntax.pipelines && !links_->reach_own_tables;
+  has_plain_tables_ = syntax.pipelines && !links_->reach_own_tables;
   links_->none_until = found.empty() && syntax.pipelines ? known_until_ : SteadyTime::min();
   const bool matters = links_->reach_own_tables ||
                        std::ranges::count(statements_, false, &sql::TableUse::is_own) > 1;
