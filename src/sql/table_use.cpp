@@ -106,7 +106,7 @@ bool TableUse::meets(const TableUse& other) const {
 
 bool TableUse::can_change(std::string_view table, std::string_view column) const {
   return written == unqualified_word(table) &&
-         (assigned.empty() || assigned.contains(unqualified_word(column)));
+         (column.empty() || assigned.empty() || assigned.contains(unqualified_word(column)));
 }
 
 bool TableUse::sees(const TableUse& other) const {

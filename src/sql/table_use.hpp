@@ -16,6 +16,7 @@ struct TableUse {
   bool meets(const TableUse& other) const;
   // True if it names what `other` changes, as far as both tell their columns.
   bool sees(const TableUse& other) const;
+  // An empty `column` stands for any.
   bool can_change(std::string_view table, std::string_view column) const;
 
   std::set<std::string> names = {};  // all its words, in lower case and without a schema

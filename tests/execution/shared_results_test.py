@@ -19,8 +19,9 @@ from service import data_folder
 PROGRAM = ""
 # @ stands for the prefix of a case. `seen` is how many heads there were when a line was written.
 TABLES = """CREATE TABLE @heads (id bigserial PRIMARY KEY, name integer UNIQUE, n integer DEFAULT 0, at timestamptz DEFAULT now());
-    CREATE TABLE @lines (head bigint REFERENCES @heads ON DELETE CASCADE, name integer, seen bigint, bad integer CHECK (bad <> 1),
+    CREATE TABLE @lines (head bigint, name integer, seen bigint, bad integer CHECK (bad <> 1),
                          id uuid DEFAULT gen_random_uuid(), line serial, copy bigint GENERATED ALWAYS AS IDENTITY);
+    CREATE TABLE @notes (head bigint REFERENCES @heads ON DELETE CASCADE);
     CREATE TABLE @stock (item integer PRIMARY KEY, n integer); INSERT INTO @stock VALUES (0, 0), (1, 0), (2, 0);
     CREATE TABLE @jobs (id integer PRIMARY KEY, body text, done integer DEFAULT 0);
     CREATE FUNCTION @count() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM @heads'"""
@@ -49,6 +50,7 @@ LINKS = {
     "sequence": ("ALTER TABLE @lines ADD number bigint DEFAULT nextval('@heads_id_seq')", LINE),
     "domain": ("CREATE DOMAIN @counted AS bigint DEFAULT @count(); ALTER TABLE @lines ALTER seen TYPE @counted", LINE),
     "foreign key": ("ALTER TABLE @lines ADD FOREIGN KEY (seen) REFERENCES @heads (name)", SEES % ":#next"),
+    "guessed id": ("ALTER TABLE @lines ADD FOREIGN KEY (seen) REFERENCES @heads", SEES % ":#${header.head} + :#next - :#name"),
 }
 FURTHER = [
     "sql:UPDATE @stock SET n = (n * 3 + :#name) % 1009 WHERE item = :#item RETURNING n?outputType=SelectOne&outputHeader=left",

@@ -94,12 +94,13 @@ class Proxies(Case):
         self.assertNotIn("pooler", self.cluster.log())
 
     def test_sessions_that_the_server_ends_when_idle_cost_no_request(self):
-        self.sql(f"ALTER DATABASE {self.name} SET idle_session_timeout = '300ms'")
+        self.sql(f"ALTER DATABASE {self.name} SET idle_session_timeout = '1s'")
         self.start(QUERY % ("pid", "SELECT pg_backend_pid() AS pid?outputType=SelectOne"))
+        # All must have ended: of a session that ends while a statement is on its way, nobody knows the outcome.
+        sessions = "pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()"
         for _ in range(3):
-            status, pid = self.node.request("/pid")
-            self.assertEqual(status, 200, self.cluster.log())
-            until_equal(lambda pid=pid: self.cluster.count(f"pg_stat_activity WHERE pid = {pid}"), 0, pause=0.1)
+            until_equal(lambda: self.cluster.count(sessions), 0, pause=0.1)
+            self.assertEqual(self.node.request("/pid")[0], 200, self.cluster.log())
 
 
 class Functions(Case):

@@ -104,6 +104,8 @@ UNION SELECT proname::text, NULL, 'is a function that can depend on other statem
   WHERE strpos($1::text, ' ' || lower(proname::text COLLATE "C") || ' ') > 0
 UNION SELECT relname::text, CASE WHEN attgenerated = '' THEN attname::text END, 'can get a new ' || attname || ', to which a foreign key refers', 0
   FROM t JOIN pg_constraint ON confrelid = t.oid JOIN pg_attribute ON attrelid = t.oid AND attnum = ANY (confkey)
+UNION SELECT t.relname::text, '', 'is written, and a foreign key of ' || child.relname || ' refers to it', 0
+  FROM t JOIN pg_constraint ON confrelid = t.oid JOIN t AS child ON child.oid = conrelid AND child.oid <> t.oid
 ORDER BY 4 DESC)";
 
 Command explain_verbose(Command statement) {
