@@ -23,7 +23,7 @@ class Reading(DeskCase):
         self.open("route?id=book")
         flow = self.card("Flow")
         expect(flow.locator(".box b")).to_have_text(["from", "saga", "multicast", "split", "seat", "undo seat", "room", "undo room",
-                                                     "choice", "sagaWait", "remind", "sagaReject", "charge", "undo charge"])
+                                                     "choice", "wait", "remind", "sagaReject", "charge", "undo charge"])
         self.assertEqual(flow.locator(".flow").evaluate("view => view.scrollWidth - view.clientWidth"), 0)
         self.assertEqual(flow.locator(".compensation").count(), 3)
         self.assertEqual(flow.locator(".arrow").count(), 12)  # none leads to a compensation, or on from a rejection
@@ -35,7 +35,7 @@ class Reading(DeskCase):
         self.send("/plan?key=p1")
         self.open("route?id=plan")
         flow = self.card("Flow")
-        expect(flow.locator(".box b")).to_have_text(["from", "saga", "loop", "charge", "filter", "sagaWait", "event", "goodbye"])
+        expect(flow.locator(".box b")).to_have_text(["from", "saga", "loop", "charge", "filter", "wait", "event", "goodbye"])
         self.assertEqual(flow.locator(".arrow[d*='H']").count(), 2)  # from the wait, and from the filter that skips it
         self.open(f"item?store=saga:sagas&id={self.sql('SELECT id FROM drom_saga')[0][0]}")
         expect(self.card("State")).to_contain_text("the signal 'paid' or the signal 'cancel', in round 3 of 12")

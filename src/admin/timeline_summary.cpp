@@ -31,10 +31,15 @@ std::string time_left(const char* words, const work::Wait& wait, WallTime now) {
   return std::string(" (") + words + " in " + to_string(left) + ")";
 }
 
+// A saga goes by its own name, not by that of its service.
+std::string place_of(const work::Info& store, const work::Item& item) {
+  return store.kind == "saga" && !item.type.empty() ? "saga " + item.type : title_of(store);
+}
+
 std::string unfinished_text(const StoredItem& one, WallTime now) {
   const work::Item& item = one.item;
   const work::Wait& wait = item.wait;
-  const std::string place = " in " + title_of(one.store->info());
+  const std::string place = " in " + place_of(one.store->info(), item);
   const std::string tried = place + after_attempts(item.attempts);
   switch (item.phase) {
     case Phase::dead: return with_cause("Dead" + tried, item.error);
@@ -104,7 +109,8 @@ std::string ended_text(const std::vector<StoredItem>& items, const std::vector<M
                        const Registry& registry) {
   for (const auto& [store, item] : items)
     if (std::ranges::count(kGoodEnds, item.state) == 0)
-      return with_cause("Ended as " + item.state + " in " + title_of(store->info()), item.error);
+      return with_cause("Ended as " + item.state + " in " + place_of(store->info(), item),
+                        item.error);
   if (moments.empty()) return items.empty() ? "Nothing is known of it" : "Finished";
   const Moment* const failure = open_failure(moments);
   const auto is_stored = [&](const StoredItem& one) {

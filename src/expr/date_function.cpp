@@ -1,6 +1,7 @@
 #include "expr/date_function.hpp"
 
 #include "base/text.hpp"
+#include "expr/calendar.hpp"
 #include "expr/convert.hpp"
 #include "expr/references.hpp"
 #include "expr/scan.hpp"
@@ -48,7 +49,7 @@ size_t offsets_begin(std::string_view text) {
     if (c == '+' || c == '-') {
       if (at == text.size() || !is_digit(text[at])) break;
       begin = at - 1;
-    } else if (!is_digit(c) && std::string_view("dhms").find(c) == std::string_view::npos) {
+    } else if (!is_digit(c) && std::string_view("Mdhms").find(c) == std::string_view::npos) {
       break;
     }
     --at;
@@ -56,10 +57,16 @@ size_t offsets_begin(std::string_view text) {
   return begin;
 }
 
-bool add_offsets(std::string_view text, milliseconds& total) {
+bool add_offsets(std::string_view text, milliseconds& total, int64_t& months) {
   while (!text.empty()) {
     const bool minus = text[0] == '-';
     const size_t end = std::min(text.find_first_of("+-", 1), text.size());
+    if (const std::optional<int64_t> count = Value(text.substr(1, end - 2)).to_int();
+        text[end - 1] == 'M' && count && *count <= INT32_MAX) {
+      months += minus ? -*count : *count;
+      text.remove_prefix(end);
+      continue;
+    }
     const Result<milliseconds> part = parse_duration(text.substr(1, end - 1));
     int64_t sum = 0;
     if (!part ||
@@ -74,7 +81,7 @@ bool add_offsets(std::string_view text, milliseconds& total) {
 // How the expression writes its time. Each part can be null.
 struct DateOutput {
   const DatePattern* pattern = nullptr;
-  const TimeZone* named_zone = nullptr;
+  const ZonePtr& named_zone;
 
   bool shows(std::string_view letters) const { return !pattern || pattern->has_any(letters); }
   bool shows_zone() const {
@@ -165,6 +172,10 @@ Result<WallTime> moment(const Frame& frame, const DateCommand& command, DateOutp
   constexpr milliseconds kWidest = std::chrono::duration_cast<milliseconds>(kLast - kFirst);
   if (*time < kFirst || *time > kLast) return outside;
   if (command.shift > kWidest || command.shift < -kWidest) return outside;
+  if (command.months != 0)
+    time = add_calendar(*time, command.months, 0,
+                        output.named_zone ? output.named_zone : TimeZone::utc());
+  if (!time) return time;
   const WallTime out = *time + command.shift;
   if (out < kFirst || out > kLast) return outside;
   return out;
@@ -175,7 +186,7 @@ class Date final : public Node {
   explicit Date(DateCommand command) : command_(std::move(command)) {}
   bool reads_body() const override { return false; }
   Result<Operand> evaluate(Frame& frame) const override {
-    const Result<WallTime> time = moment(frame, command_, {});
+    const Result<WallTime> time = moment(frame, command_, {nullptr, nullptr});
     if (!time) return time.error();
     if (command_.source == Source::millis)
       return Operand(Value(int64_t{time->time_since_epoch().count() / 1000}));
@@ -192,7 +203,7 @@ class FormattedDate final : public Node {
       : command_(std::move(command)), pattern_(std::move(pattern)), zone_(std::move(zone)) {}
   bool reads_body() const override { return false; }
   Result<Operand> evaluate(Frame& frame) const override {
-    const Result<WallTime> time = moment(frame, command_, {&pattern_, zone_.get()});
+    const Result<WallTime> time = moment(frame, command_, {&pattern_, zone_});
     if (!time) return time.error();
     std::string text = pattern_.format(*time, zone_ ? *zone_ : *utc_);
     if (zone_ && zone_->at(*time).seconds != 0 && pattern_.claims_utc())
@@ -225,9 +236,9 @@ bool DateCommand::parse(std::string_view written, DateCommand& out, std::string&
                         std::string& hint) {
   const std::string text = without_blanks_at_signs(written);
   const size_t begin = offsets_begin(text);
-  if (!add_offsets(std::string_view(text).substr(begin), out.shift)) {
+  if (!add_offsets(std::string_view(text).substr(begin), out.shift, out.months)) {
     what = "'" + text.substr(begin) + "' is no offset of a date";
-    hint = "write it like +1h30m or -24h";
+    hint = "write it like +1h30m, -24h or +1M";
     return false;
   }
   out.shifts_days = text.find('d', begin) != std::string::npos;

@@ -17,6 +17,7 @@ struct DateCommand {
   Source source = Source::now;
   std::string name;
   milliseconds shift{0};
+  int64_t months = 0;  // of the calendar; added before `shift`
   bool shifts_days = false;
 
   // Returns false and fills `what` and `hint` if the text is not a valid command.

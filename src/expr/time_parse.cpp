@@ -160,6 +160,10 @@ std::string in_extended_format(std::string_view text) {
 
 }  // namespace
 
+Result<WallTime> from_local_time(WallTime local, const TimeSettings& settings) {
+  return from_local_time(local, false, {}, settings);
+}
+
 Result<void> check_time_pattern(const DatePattern& pattern, const TimeSettings& settings) {
   constexpr const char* kUsual = "the usual letters are yyyy-MM-dd HH:mm:ss.SSS XXX";
   std::string fields;

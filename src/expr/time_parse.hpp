@@ -23,6 +23,8 @@ Result<void> check_time_pattern(const DatePattern& pattern, const TimeSettings& 
 Result<WallTime> parse_time(std::string_view text, const DatePattern& pattern,
                             const TimeSettings& settings);
 Result<WallTime> parse_iso_time(std::string_view text, const TimeSettings& settings);
+// `local` is what the clocks of the zone show.
+Result<WallTime> from_local_time(WallTime local, const TimeSettings& settings);
 
 // `text` is one that parse_iso8601() accepts.
 inline bool has_iso_offset(std::string_view text) {

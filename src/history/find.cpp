@@ -159,8 +159,8 @@ class Finder {
     std::map<Likeness, std::vector<size_t>> runs;
     for (size_t i = 0; i < hits_.size(); ++i) {
       const Moment& one = hits_[i].moment;
-      runs[{one.event_id.empty() ? one.trace_id : one.event_id, one.route, one.step, one.level,
-            one.outcome}]
+      runs[{one.event_id.empty() ? one.trace_id : one.event_id, one.route,
+            one.level == SpanLevel::step ? one.step + one.what : one.step, one.level, one.outcome}]
           .push_back(i);
     }
     std::vector<bool> dropped(hits_.size());

@@ -61,12 +61,16 @@ void Recorder::add_keys(const Exchange& exchange, const Span& span) {
     if (link.trace != span.context.trace) entry_.aliases.push_back(bytes_of(link.trace));
 }
 
-bool Recorder::is_repetition(const StepPlace& place) {
+bool Recorder::is_repetition(const StepPlace& place, const Exchange& exchange) {
   if (tallies_.empty()) tallies_.resize(kTallies);
   // Each delivery of an event can begin a trace of its own.
   const std::string_view message = entry_.event_id.empty() ? entry_.trace : entry_.event_id;
   uint64_t hash = place.index * 8 + static_cast<uint64_t>(entry_.outcome);
   hash = hash_with(hash_with(hash, message), entry_.key);
+  // The rounds and items of a saga are different calls.
+  if (const Value* const call = exchange.properties.find("SagaKey"))
+    hash = hash_with(hash, call->raw());
+  if (place.apart) hash = hash_with(hash, entry_.what);
   for (const std::string_view alias : entry_.aliases) hash = hash_with(hash, alias);
   Tally& tally = tallies_[(hash >> 40U) % kTallies];
   if (const auto tag = static_cast<uint32_t>(hash); tally.tag != tag) tally = {.tag = tag};
@@ -94,10 +98,18 @@ void Recorder::ended(const StepPlace& place, const Exchange& exchange, const Spa
   entry_.route = place.route;
   entry_.step = place.id;
   entry_.what = duplicate ? "duplicate" : what_of(place, span).substr(0, kKeyMax);
+  std::string in_round;
+  if (const Value* const index = place.traits.role == StepRole::saga_step && place.apart
+                                     ? exchange.properties.find("CamelLoopIndex")
+                                     : nullptr) {
+    in_round =
+        std::string(entry_.what) + ", round " + std::to_string(index->to_int().value_or(0) + 1);
+    entry_.what = in_round;
+  }
   entry_.trace = bytes_of(span.context.trace);
   entry_.event_id = event_id_of(exchange).substr(0, kKeyMax);
   add_keys(exchange, span);
-  if (is_repetition(place)) return;
+  if (is_repetition(place, exchange)) return;
   std::string error, body, headers;
   if (span.error) error = shown_error(masked_(with_answer(*span.error)));
   // When the writer falls behind, the messages go first.

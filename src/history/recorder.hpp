@@ -26,7 +26,7 @@ class Recorder final : public Observer {
   };
 
   void add_keys(const Exchange& exchange, const Span& span);
-  bool is_repetition(const StepPlace& place);
+  bool is_repetition(const StepPlace& place, const Exchange& exchange);
 
   Settings settings_;
   std::shared_ptr<Tray> tray_;

@@ -41,8 +41,35 @@ std::vector<Due> Machine::due() const {
   if (forward()) call = Call::action;
   std::vector<Due> out;
   for (const size_t step : s_.open)
-    if (is_due(step) && (call != Call::action || rule_of(step).acts)) out.push_back({call, step});
+    if (is_due(step) && (call != Call::action || rule_of(step).acts) && !awaits_reply(step))
+      out.push_back({call, step});
   return out;
+}
+
+bool Machine::awaits_reply(size_t step) const {
+  return s_.status == Status::compensating && s_.entries[step].pending && s_.open.contains(step);
+}
+
+bool Machine::moves() const {
+  return undecided(s_.status) && std::ranges::any_of(s_.open, [this](size_t step) {
+           return rule_of(step).kind == Kind::step && s_.entries[step].alarm;
+         });
+}
+
+void Machine::await_reply(size_t step) {
+  Entry& entry = edit(step);
+  entry.pending = true;
+  entry.crashes = 0;
+  entry.alarm = now_ + *rule_of(step).timeout;
+  settle();
+}
+
+void Machine::reply_missed(size_t step, bool refused, uint64_t dice) {
+  const Due due{Call::compensation, step};
+  edit(step).pending = false;
+  if (!refused) return failed(due, {.temporary = true}, dice);
+  ++tries(edit(step), due.call);
+  give_up(due);
 }
 
 // An action of a parallel branch can end after the saga has turned back.
@@ -132,6 +159,7 @@ void Machine::succeeded(Due due) {
   if (due.call == Call::action) return go_on(due.step);
   Entry& entry = edit(due.step);
   entry.mark = due.call == Call::compensation ? Mark::undone : Mark::completed;
+  entry.pending = false;
   entry.crashes = 0;
   turn(s_.status, due.step);
 }
@@ -276,6 +304,7 @@ bool Machine::hurry() {
     const bool pauses = rule_of(step).kind == Kind::step && entry.alarm > now_;
     const int64_t tried = entry.tries.at(static_cast<size_t>(forward() ? Call::action : call));
     if (!entry.alarm || (!pauses && tried == 0 && entry.attempts == 0)) continue;
+    if (awaits_reply(step)) edit(step).pending = false;
     edit(step).alarm = kAtOnce;
     any = true;
   }

@@ -48,6 +48,10 @@ class Machine {
   std::optional<size_t> pending() const;
   std::vector<size_t> awaited() const;    // the entries that wait for signals
   std::optional<size_t> expired() const;  // a wait whose time is up
+  bool is_overdue(size_t step) const;     // the time of this wait or event is up
+  bool awaits_reply(size_t step) const;
+  // True while an action is due or will be repeated, so that further waits can open.
+  bool moves() const;
   // True if this awaited entry is an event of the whole saga. Its signal needs interrupt() first.
   bool interrupts(size_t step) const;
   // The innermost loop that is this entry or lies around it, or kNone.
@@ -71,6 +75,9 @@ class Machine {
   // The call has worked, or the signals of the wait are there.
   void succeeded(Due due);
   void failed(Due due, const Failure& failure, uint64_t dice);
+  // The compensation has been sent. succeeded() or reply_missed() follows.
+  void await_reply(size_t step);
+  void reply_missed(size_t step, bool refused, uint64_t dice);
   void wait_expired(size_t step);
   void chose(size_t step, size_t branch);  // kNone: no branch
   void split_into(size_t step, size_t items);

@@ -43,7 +43,8 @@ std::optional<size_t> Machine::pending() const {
 std::vector<size_t> Machine::awaited() const {
   std::vector<size_t> out;
   for (const size_t step : s_.open)
-    if (rule_of(step).signals > 0 && !s_.entries[step].pending && undecided(s_.status))
+    if ((rule_of(step).signals > 0 && !s_.entries[step].pending && undecided(s_.status)) ||
+        awaits_reply(step))
       out.push_back(step);
   if (s_.listener == kNone || open_wait() == kNone) return out;
   for (size_t i = 1; i <= rule_of(s_.listener).branches.size(); ++i) out.push_back(s_.listener + i);
@@ -54,10 +55,15 @@ std::optional<size_t> Machine::expired() const {
   std::optional<size_t> out;
   for (const size_t step : s_.open) {
     const Entry& entry = s_.entries[step];
-    if (rule_of(step).kind != Kind::wait || entry.pending || !is_due(step)) continue;
+    const bool waits = (rule_of(step).kind == Kind::wait && !entry.pending) || awaits_reply(step);
+    if (!waits || !is_due(step)) continue;
     if (!out || entry.alarm < s_.entries[*out].alarm) out = step;
   }
   return out;
+}
+
+bool Machine::is_overdue(size_t step) const {
+  return is_due(rule_of(step).kind == Kind::event ? s_.entries[step].parent : step);
 }
 
 void Machine::begin() {

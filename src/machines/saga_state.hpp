@@ -83,9 +83,10 @@ struct Rule {
   bool single_call = false;
   bool forward_only = false;
   int64_t attempts_max = 1;
-  int64_t signals = 0;                       // above 0: it waits for so many
-  std::optional<milliseconds> timeout = {};  // of a reminder: the time until the first
-  bool goes_on = false;                      // after the timeout
+  int64_t signals = 0;  // above 0: it waits for so many
+  std::optional<milliseconds> timeout =
+      {};                // of a reminder: until the first; of a step: for a reply
+  bool goes_on = false;  // after the timeout
   Kind kind = Kind::step;
   size_t parent = kNone;
   size_t branch = 0;         // of the parent
@@ -117,7 +118,7 @@ struct Entry {
   size_t rule = 0;
   size_t parent = kNone;   // the entry of the rule's parent
   size_t part = 0;         // the parent's branch, item or round; the round of a reminder
-  bool pending = false;    // the driver has to evaluate its expression
+  bool pending = false;    // the driver has to evaluate its expression, or a reply is awaited
   size_t outcome = kNone;  // the branch that was taken, the number of items, or the rounds begun
   size_t rounds = kNone;   // of a loop with a count
   // The age of the saga at which its call is due or its wait ends. nullopt: a wait without an end,

@@ -5,7 +5,6 @@
 #include "durable/stored_message.hpp"
 #include "expr/time_guess.hpp"
 #include "saga/plan/plan.hpp"
-#include "saga/run/decisions.hpp"
 #include "saga/run/run.hpp"
 #include "saga/run/signals.hpp"
 #include "spi/attachments/required_call.hpp"
@@ -65,14 +64,15 @@ class NamedSaga final : public AsyncProcessor {
     if (deadline_) {
       const Result<Value> value = deadline_->evaluate(exchange, scope.eval());
       if (!value) return value.error();
-      if (Result<void> kept = expr::check_moment(*value, "deadline", scope.eval()); !kept)
-        return kept.error();
-      const Result<milliseconds> left = time_left(*value, timeout_, node_.wall());
+      if (!plan_.zone || !value->is_text())
+        if (Result<void> kept = expr::check_moment(*value, "deadline", scope.eval()); !kept)
+          return kept.error();
+      const Result<milliseconds> left = time_left(*value, timeout_, plan_.zone, node_.wall());
       if (!left) return left.error();
       out.deadline = scope.clock.steady() + *left;
     }
     const auto run = std::make_shared<Run>(node_, std::move(out));
-    const Result<void> begun = run->begin(durable::blob(std::move(*input)));
+    const Result<void> begun = run->begin(durable::blob(std::move(*input)), plan_.deadlines);
     if (!begun) return begun.error();
     return run;
   }

@@ -152,6 +152,8 @@ void check_unnamed_step(const StepSpec& spec, const Config& config, Diagnostics&
   if (config.flag("transacted")) refuse("transacted", "put `transacted` into its `steps`, or ");
   if (config.flag("forwardOnly")) refuse("forwardOnly", "put the action behind the saga, or ");
   if (config.has("maxAttempts")) refuse("maxAttempts", "give the route a redeliveryPolicy, or ");
+  for (const char* const name : {"compensationReply", "compensationRefusal", "replyTimeout"})
+    if (config.given(name)) refuse(name, "remove it, or ");
   if (config.has("action") && !spec.steps.empty())
     problems.error("E0505", config.where("action"), "the step has both `action` and `steps`",
                    "keep one of them");

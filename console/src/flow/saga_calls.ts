@@ -12,6 +12,7 @@ const isEnding = ({ branch }: Step) => branch === "compensation" || branch === "
 
 function titleOf(step: Step): string {
   if (step.name === "sagaStep") return stepName(step.label) || step.name;
+  if (step.name === "sagaWait") return "wait";
   if (!isEnding(step)) return step.name;
   return step.branch === "compensation" ? "undo" : "complete";
 }

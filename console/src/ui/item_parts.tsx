@@ -58,6 +58,7 @@ const TONES: Record<string, string> = {
   begun: "info",
   waits: "info",
   planned: "plain",
+  left: "plain",
   compensated: "plain",
   rejected: "bad",
 };

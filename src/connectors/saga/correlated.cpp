@@ -99,12 +99,14 @@ class CorrelatedEndpoint final : public Endpoint {
     if (to_.event.empty()) return {};
     const saga::Definition& saga = *found->second;
     for (size_t i = 0; i < saga.steps.size(); ++i) {
-      if (saga.steps[i].name != to_.event || saga.rules[i].signals == 0) continue;
+      const bool answers = saga.find_answered(to_.event) == i;
+      if (!answers && (saga.steps[i].name != to_.event || saga.rules[i].signals == 0)) continue;
       if (const bool in_split = saga.splits_around(i) > 0; in_split != (to_.item != nullptr))
         return Error(
             ErrorKind::config,
             "the wait for '" + to_.event + (in_split ? "' is" : "' is not") + " in a split",
             in_split ? "set item to the CamelSplitIndex that the signal is for" : "remove item");
+      if (answers) return {};
       if (to_.round && saga::loop_around(saga.rules, i) == saga::kNone)
         return Error(ErrorKind::config, "the wait for '" + to_.event + "' is not in a loop",
                      "remove round");

@@ -8,6 +8,7 @@
 #include "eip/steps/saga/memory_saga_service.hpp"
 #include "saga/named.hpp"
 #include "saga/plan/call_target.hpp"
+#include "saga/plan/deadline.hpp"
 #include "saga/plan/plan_specs.hpp"
 #include "saga/service.hpp"
 #include "saga/unnamed.hpp"
@@ -222,6 +223,7 @@ ConfigSpec saga_spec() {
        .type = expression,
        .doc =
            "The timeout of a named saga as a duration or a point in time. With `timeout` the earlier one counts, and this one can be missing."},
+      saga::zone_option(),
       {.name = "result",
        .type = expression,
        .doc = "The body that a named saga completes with. It is kept for saga:status."}};
@@ -253,7 +255,7 @@ void check_combination(const Parts& parts, const Config& config, Diagnostics& pr
   if (config.has("correlation"))
     problems.error("E0503", config.where("correlation"), "correlation needs a saga with a name",
                    "set `name` to store a saga of sagaSteps; a saga in memory has no correlation");
-  for (const std::string name : {"deadline", "result"})
+  for (const std::string name : {"deadline", "timeZone", "result"})
     if (config.has(name))
       problems.error("E0503", config.where(name), name + " needs a saga with a name",
                      "set `name` and `correlation` to store a saga of sagaSteps");

@@ -17,6 +17,7 @@ void check_usage(const ContextSpec& spec, std::span<const BuiltRoute> routes,
   for (size_t i = 0; i < spec.routes.size(); ++i)
     check_handlers(spec.routes[i], routes[i].runner->id(), context, found);
   check_batches(routes, context, found);
+  check_saga_stops(spec, routes, context, found);
   check_tenant_keys(spec, routes, context, found);
   // Templates and shared handlers are built once for each route.
   std::set<std::string> seen;

@@ -191,6 +191,8 @@ async<Result<void>> save_repair(Store& store, UnitOfWork& unit, Record& record, 
   const Result<bool> saved = co_await store.save(record, &unit);
   if (!saved) co_return saved.error();
   if (!*saved) co_return Error(ErrorKind::transient, "the saga has changed meanwhile", "try again");
+  for (const auto& [event, count] : record.untaken)
+    note += "; drops " + counted(count, "signal") + " for '" + event + "'";
   if (retries(verb)) {
     const sql::Command mark =
         store.command("UPDATE drom_saga SET signals = $2{bigint} WHERE id = $1{text}",

@@ -9,6 +9,9 @@ namespace {
 bool is_shown(const Record& record, size_t step) {
   const std::string& name = record.text(step).name;
   if (name == kEventsStep) return record.state.entries[step].outcome != kNone;
+  // An event that has not come, and for which no wait is open.
+  if (record.rule(step).kind == Kind::event && record.state.entries[step].mark == Mark::intended)
+    return record.state.open.contains(step);
   return !record.state.is_vacant(step) && record.rule(step).kind != Kind::end && name != kStartStep;
 }
 
@@ -48,6 +51,7 @@ std::string round_of(const Record& record) {
 
 std::array<int64_t, 3> attempts_of(const Record& record, size_t step) {
   std::array<int64_t, 3> out = record.state.entries[step].tries;
+  if (record.view().awaits_reply(step)) ++out[1];
   if (record.runner.empty() || !record.state.open.contains(step)) return out;
   for (const Due due : record.view().due())
     if (due.step == step) ++out.at(static_cast<size_t>(due.call));

@@ -166,7 +166,7 @@ TEST_F(RunningSaga, SaysWhichCallHangsAndThenWhichSignalIsMissing) {
   EXPECT_EQ(value(store("saga").act({"compensate", {order().id}, "ann"})).count, 1);
   pass(milliseconds(2000));
   EXPECT_EQ(order().state, "compensated");
-  EXPECT_EQ(history(), "place done, charge compensated, packed begun,  compensateann, ");
+  EXPECT_EQ(history(), "place done, charge compensated, packed left,  compensateann, ");
 }
 
 TEST_F(RunningSaga, SaysWhichWayItHasTakenAndForWhichEventsItWaits) {

@@ -12,7 +12,7 @@ namespace drom::saga {
 
 const char* const kPhaseOfRow = R"((CASE WHEN ended_at IS NOT NULL THEN 'done'
   WHEN status IN ('completion_failed', 'compensation_failed') THEN 'parked'
-  WHEN status = 'waiting' AND (wake_at IS NULL OR wake_at > {now}) THEN 'open'
+  WHEN (status = 'waiting' OR status = 'compensating' AND signals > 0) AND (wake_at IS NULL OR wake_at > {now}) THEN 'open'
   WHEN runner <> 'stopped' THEN 'running' WHEN wake_at > {now} THEN 'retrying' ELSE 'due' END))";
 
 namespace {
@@ -81,10 +81,9 @@ struct SagaRow {
 work::Wait wait_for_signal(const SagaRow& row) {
   work::Wait out;
   if (!row.wake_at.is_null()) out.until = moment_of(row.wake_at);
-  if (row.signals == 0) {
-    out.text = "saga:complete or saga:compensate";
-    return out;
-  }
+  if (row.signals == 0) out.text = "saga:complete or saga:compensate";
+  if (row.call() == Call::compensation) out.text = "the reply to " + row.call_text();
+  if (!out.text.empty()) return out;
   out.text = (row.signals == 1 ? "the signal '" : std::to_string(row.signals) + " signals '") +
              row.step + (out.until ? "', or its timeout" : "'");
   return out;
@@ -163,10 +162,18 @@ void add_path(const Record& record, size_t step, work::Event& event) {
     if (kind == Kind::wait || kind == Kind::event) event.what = "waits";
     if (kind == Kind::reminder && event.attempts[0] == 0) event.what = "planned";
   }
+  if (kind == Kind::wait && event.what == "begun" && !record.state.open.contains(step))
+    event.what = "left";
+  // A timeout that lets the saga go on is no earlier failure.
+  if (kind == Kind::wait && event.what == "done" && !std::exchange(event.detail, "").empty())
+    event.decision = "timeout";
   const bool back = record.state.status == Status::compensating;
-  if (constexpr std::string_view kEarlier = "earlier: ";
-      record.state.open.contains(step) && event.detail.starts_with(kEarlier) &&
-      record.state.entries[step].tries.at(back ? 1 : 2) > 0) {
+  if (record.view().awaits_reply(step)) {
+    event.what = "waits";
+    event.decision = "for the reply to its compensation";
+  } else if (constexpr std::string_view kEarlier = "earlier: ";
+             record.state.open.contains(step) && event.detail.starts_with(kEarlier) &&
+             record.state.entries[step].tries.at(back ? 1 : 2) > 0) {
     event.what = back ? "compensation failed" : "completion failed";
     event.detail.erase(0, kEarlier.size());
     event.failed = true;
@@ -288,7 +295,7 @@ async<Result<WorkView::Saga>> WorkView::describe(const List& row) {
   const size_t index = out.hash.empty() ? 0 : (*steps)->find(rule_name(head.step));
   if (index < (*steps)->steps.size())
     out.item.wait.target = targets_((*steps)->steps[index].target(head.call()));
-  if (!may_turn) co_return out;
+  if (!may_turn && phase != Phase::open) co_return out;
   const Definition& definition = **steps;
   if (definition.straight && phase != Phase::parked &&
       std::ranges::none_of(definition.rules, &Rule::forward_only)) {

@@ -11,30 +11,41 @@ constexpr std::pair<const char*, bool Rule::*> kFlags[] = {{"transacted", &Rule:
                                                            {"continues", &Rule::goes_on}};
 constexpr std::pair<const char*, bool Rule::*> kLoopFlags[] = {{"doWhile", &Rule::conditional},
                                                                {"copy", &Rule::copies}};
+constexpr std::pair<const char*, std::string StepText::*> kLaterTexts[] = {
+    {"timeZone", &StepText::zone}, {"reply", &StepText::reply}, {"refusal", &StepText::refusal}};
 constexpr int64_t kBranchesMax = 100'000;
+constexpr const char* kLaterRelease = "a later release";
 
 // Release 0.3.0 does not start beside an open saga whose definition it cannot read, but leaves one to
 // other processes if it lacks an expression. So the kinds that it does not know are stored as a
-// choice, whose last expression says what they are.
+// choice, whose last expression says what they are. Such an expression also has the texts that 0.4.0
+// does not know.
 bool is_disguised(Kind kind) { return kind >= Kind::loop; }
 
-Value disguise_of(const Rule& rule) {
+// Null if the step needs none.
+Value disguise_of(const StepText& step, const Rule& rule) {
   Object out;
-  out.set("place", "a later release");
-  out.set("kind", name_of(rule.kind));
+  out.set("place", kLaterRelease);
+  if (is_disguised(rule.kind)) out.set("kind", name_of(rule.kind));
+  for (const auto& [name, text] : kLaterTexts)
+    if (!(step.*text).empty()) out.set(name, step.*text);
   for (const auto& [name, flag] : kLoopFlags)
     if (rule.*flag) out.set(name, true);
-  return out;
+  return out.size() > 1 ? Value(std::move(out)) : Value();
 }
 
 // False if a later version has written it.
 bool read_disguise(StepText& step, Rule& rule) {
   const Value last = step.expressions.empty() ? Value() : step.expressions.back();
-  const Value* const kind = last.is_object() ? last.as_object()->find("kind") : nullptr;
-  if (!kind) return !is_disguised(rule.kind);
+  const Object* const fields = last.as_object();
+  const Value* const place = fields ? fields->find("place") : nullptr;
+  if (!place || *place != kLaterRelease) return !is_disguised(rule.kind);
   step.expressions.pop_back();
-  for (const auto& [name, flag] : kLoopFlags) rule.*flag = last.as_object()->find(name) != nullptr;
-  return read_name(kKindNames, *kind, rule.kind) && last == disguise_of(rule);
+  for (const auto& [name, flag] : kLoopFlags) rule.*flag = fields->find(name) != nullptr;
+  for (const auto& [name, text] : kLaterTexts)
+    if (const Value* const value = fields->find(name)) step.*text = value->to_text();
+  const Value* const kind = fields->find("kind");
+  return (!kind || read_name(kKindNames, *kind, rule.kind)) && last == disguise_of(step, rule);
 }
 
 // The branches of a rule follow it without a gap, in their order.
@@ -51,7 +62,8 @@ bool is_whole(const StepText& step, const Rule& rule) {
       rule.kind == Kind::parallel || rule.kind == Kind::split || rule.kind == Kind::loop;
   const bool decides =
       rule.kind >= Kind::choice && rule.kind <= Kind::loop && rule.kind != Kind::parallel;
-  return rule.count > 0 && (!decides || !step.expressions.empty()) &&
+  return rule.count > 0 && (step.reply.empty() || rule.timeout) &&
+         (!decides || !step.expressions.empty()) &&
          (!forks || (!rule.branches.empty() && std::ranges::count(rule.branches, kNone) == 0));
 }
 
@@ -62,7 +74,8 @@ void Definition::add(StepText step, Rule rule) {
   rule.undoes = !step.target(Call::compensation).empty();
   rule.completes = !step.target(Call::completion).empty();
   rule.computed = rule.kind == Kind::wait && !step.expressions.empty();
-  straight = straight && rule.kind <= Kind::wait && rule.parent == kNone && !rule.computed;
+  straight = straight && rule.kind <= Kind::wait && rule.parent == kNone && !rule.computed &&
+             step.reply.empty();
   steps.push_back(std::move(step));
   add_rule(rules, std::move(rule));
 }
@@ -87,7 +100,8 @@ std::string Definition::text() const {
     if (rule.count > 1) step.set("most", rule.count);
     if (rule.every.count() > 0) step.set("every", rule.every.count());
     List expressions = steps[i].expressions;
-    if (is_disguised(rule.kind)) expressions.push_back(disguise_of(rule));
+    if (Value disguise = disguise_of(steps[i], rule); !disguise.is_null())
+      expressions.push_back(std::move(disguise));
     if (!expressions.empty()) step.set("expressions", std::move(expressions));
     out.emplace_back(std::move(step));
   }
@@ -137,12 +151,19 @@ Result<void> Definition::read(std::string_view text) {
 }
 
 bool Definition::waits() const {
-  return std::ranges::any_of(rules, [](const Rule& rule) { return rule.signals > 0; });
+  return std::ranges::any_of(rules, [](const Rule& rule) { return rule.signals > 0; }) ||
+         std::ranges::any_of(steps, [](const StepText& step) { return !step.reply.empty(); });
 }
 
 size_t Definition::find(std::string_view name) const {
   const auto found = std::ranges::find(steps, name, &StepText::name);
   return found == steps.end() ? kNone : static_cast<size_t>(found - steps.begin());
+}
+
+size_t Definition::find_answered(std::string_view event) const {
+  for (size_t i = 0; i < steps.size() && !event.empty(); ++i)
+    if (steps[i].reply == event || steps[i].refusal == event) return i;
+  return kNone;
 }
 
 size_t Definition::splits_around(size_t rule) const {

@@ -16,6 +16,8 @@ struct StepText {
   std::array<std::string, 3> targets = {};  // by Call; empty: none
   // In the form of expressions.hpp. A choice has one for each branch, and null for `otherwise`.
   List expressions = {};
+  std::string zone = {};                 // of its deadline
+  std::string reply = {}, refusal = {};  // the events that answer its compensation
   const std::string& target(Call call) const { return targets.at(static_cast<size_t>(call)); }
 };
 
@@ -26,7 +28,8 @@ struct Definition {
   Result<void> read(std::string_view text);
   std::string text() const;
   bool waits() const;
-  size_t find(std::string_view name) const;  // kNone: there is no such step
+  size_t find(std::string_view name) const;            // kNone: there is no such step
+  size_t find_answered(std::string_view event) const;  // the step with this reply or refusal
   size_t splits_around(size_t rule) const;
   // True if the rule can take signals in several rounds of a loop.
   bool waits_again(size_t rule) const;

@@ -100,6 +100,9 @@ Value Expressions::add(const std::string& place, const OptionText& written,
 
 Result<void> Expressions::check(const Definition& definition) {
   for (const StepText& step : definition.steps)
+    if (const Result<expr::ZonePtr> found = zone(step.zone); !found)
+      return Error(ErrorKind::config, found.error().what, found.error().hint);
+  for (const StepText& step : definition.steps)
     for (const Value& stored : step.expressions) {
       if (stored.is_null() || known_.contains(key_of(stored))) continue;
       const Value source = field(stored, "source");
@@ -116,6 +119,13 @@ Result<void> Expressions::check(const Definition& definition) {
 }
 
 const Expression& Expressions::at(const Value& stored) const { return *known_.at(key_of(stored)); }
+
+Result<expr::ZonePtr> Expressions::zone(const std::string& name) {
+  if (const auto known = zones_.find(name); known != zones_.end()) return known->second;
+  Result<expr::ZonePtr> out = expr::TimeZone::named(name);
+  if (out) zones_[name] = *out;
+  return out;
+}
 
 std::string label_of_expression(const Value& stored) { return field(stored, "label").to_text(); }
 

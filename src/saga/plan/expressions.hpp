@@ -6,6 +6,7 @@
 #include <map>
 
 #include "drom/config/config.hpp"
+#include "expr/calendar.hpp"
 #include "saga/plan/definition.hpp"
 
 namespace drom::saga {
@@ -17,13 +18,16 @@ class Expressions {
   // Returns the form to store. `label` is for operators, and has no secrets.
   Value add(const std::string& place, const OptionText& written, const std::string& label, Use use,
             ExpressionPtr compiled);
-  // Fails with `config` unless this program has all expressions.
+  // Fails with `config` unless this program has all expressions and zones.
   Result<void> check(const Definition& definition);
   // For a checked definition.
   const Expression& at(const Value& stored) const;
+  // Null for an empty name.
+  Result<expr::ZonePtr> zone(const std::string& name);
 
  private:
   std::map<std::string, ExpressionPtr> known_;  // by key_of()
+  std::map<std::string, expr::ZonePtr> zones_{{"", nullptr}};
 };
 
 std::string label_of_expression(const Value& stored);

@@ -40,9 +40,14 @@ class Reader {
 
   Plan read(const StepSpec& saga, const Config& config) {
     check_saga(config, context_);
+    plan_.zone = check_deadline(saga, config, context_);
+    for (const StepSpec& clause : saga.clauses) {
+      if (clause.name == "option") options_.emplace(clause.text("key"));
+      has_events_ = has_events_ || clause.name == "event";
+    }
     undoes_all_ = config.has("compensation");
     if (config.has("compensation") || config.has("completion"))
-      add_calls("saga", saga, config, {}, {});
+      add_calls({"saga"}, saga, config, {});
     read_steps(saga.steps, {});
     if (config.text("completionMode") == "MANUAL") add({kCompleteEvent}, {.signals = 1}, config);
     if (steps_.steps.empty()) refuse(config.where(), "the saga has no steps", "add a sagaStep");
@@ -125,9 +130,13 @@ class Reader {
         refuse(config.where(unused), "'" + unused + "' has no effect from a forwardOnly step on",
                "remove it, or move the step before the forwardOnly step");
     uncompensated_ = !forward_.all && !undoes_all_ && !config.has("compensation");
-    std::string call = action(spec, config, rule);
+    StepText text{config.text("name"), {action(spec, config, rule)}};
     uncompensated_ = false;
-    add_calls(config.text("name"), spec, config, std::move(call), rule);
+    check_reply(config, context_);
+    text.reply = config.text("compensationReply");
+    text.refusal = config.text("compensationRefusal");
+    if (!text.reply.empty()) rule.timeout = config.duration("replyTimeout");
+    add_calls(std::move(text), spec, config, rule);
   }
 
   std::string action(const StepSpec& spec, const Config& config, const Rule& rule) {
@@ -135,17 +144,14 @@ class Reader {
     if (spec.steps.empty()) return endpoint(name, "action", spec, config, rule);
     if (config.has("action"))
       refuse(config.where("action"), "the step has both `action` and `steps`", "keep one of them");
-    check_stops(spec, context_);
     const auto steps = [&] { return context_.build_pipeline(spec.steps); };
     return target(name + "/action", "", spec.steps[0].where, rule, steps, spec.steps);
   }
 
-  void add_calls(const std::string& name, const StepSpec& spec, const Config& config,
-                 std::string action, const Rule& rule) {
-    add({name,
-         {std::move(action), endpoint(name, "compensation", spec, config, rule),
-          endpoint(name, "completion", spec, config, rule)}},
-        rule, config);
+  void add_calls(StepText text, const StepSpec& spec, const Config& config, const Rule& rule) {
+    for (size_t call = 1; call < kRoles.size(); ++call)
+      text.targets.at(call) = endpoint(text.name, kRoles.at(call), spec, config, rule);
+    add(std::move(text), rule, config);
   }
 
   void add_wait(const StepSpec& spec, const Config& config, Branch in) {
@@ -162,9 +168,13 @@ class Reader {
     check_wait(config, has("event"), has("otherwise"), context_);
     if (ends && !rule.goes_on) turns_back(config.where("timeout"), "set `onTimeout: continue`");
     StepText text{config.text("name")};
-    if (config.has("deadline"))
+    if (check_deadline(spec, config, context_)) text.zone = config.text("timeZone");
+    if (config.has("deadline")) {
       text.expressions = {
           expression(text.name + "/deadline", spec, config, "deadline", Use::value)};
+      if (!is_guarded(in) && is_known_at_start(spec, config, options_))
+        plan_.deadlines.push_back({steps_.rules.size(), in_loop_ || has_events_});
+    }
     // It has no spans: nothing runs while a saga waits.
     const Places::Inside shown(context_, {.id = text.name + "/wait",
                                           .name = "sagaWait",
@@ -190,6 +200,16 @@ class Reader {
       ++branch.index;
     }
     forward_ = after;
+  }
+
+  // True if the route decides whether a saga comes here, and so may have checked its message.
+  bool is_guarded(Branch in) const {
+    for (size_t at = in.parent; at != kNone; at = steps_.rules[at].parent)
+      if (const Kind kind = steps_.rules[at].kind; kind != Kind::loop && kind != Kind::parallel)
+        return true;
+    return std::ranges::any_of(steps_.rules, [](const Rule& rule) {
+      return rule.kind == Kind::complete || rule.kind == Kind::reject;
+    });
   }
 
   void add_reminder(const StepSpec& spec, const Config& config, Branch in, const Rule& wait) {
@@ -407,16 +427,19 @@ class Reader {
   // Returns the index of the rule.
   size_t add(StepText step, const Rule& rule, const Config& config) {
     const std::string name = step.name;
-    if (name.empty()) {
+    if (name.empty())
       context_.diagnostics().error("E0202", config.where(), "a step of a stored saga needs 'name'",
                                    "the saga finds the step by it after a crash or an upgrade");
-    } else if (!is_name(name)) {
-      refuse(where_named(config, rule), "'" + name + "' cannot name a step", kNameHint);
-    } else if (steps_.find(name) != kNone) {
-      refuse(where_named(config, rule), "two steps of the saga have the name '" + name + "'",
-             rule.kind == Kind::event
-                 ? "choose another; an `event` of the saga itself ends any wait"
-                 : "names make the idempotency keys; choose another");
+    for (const std::string& one : {name, step.reply, step.refusal}) {
+      if (one.empty()) continue;
+      if (!is_name(one)) {
+        refuse(where_named(config, rule), "'" + one + "' cannot name a step", kNameHint);
+      } else if (!names_.insert(one).second) {
+        refuse(where_named(config, rule), "two steps of the saga have the name '" + one + "'",
+               rule.kind == Kind::event
+                   ? "choose another; an `event` of the saga itself ends any wait"
+                   : "names make the idempotency keys; choose another");
+      }
     }
     steps_.add(std::move(step), rule);
     const size_t index = steps_.rules.size() - 1;
@@ -473,7 +496,9 @@ class Reader {
   Definition steps_;
   Plan plan_;
   Forward forward_;
-  bool parallel_ = false, in_loop_ = false;
+  std::set<std::string> names_;    // of steps and events
+  std::set<std::string> options_;  // of the saga
+  bool parallel_ = false, in_loop_ = false, has_events_ = false;
   bool completes_ = false;            // a sagaComplete needs an `end` behind it
   bool undoes_all_ = false;           // the saga has a compensation of its own
   bool uncompensated_ = false;        // of the action that is being built

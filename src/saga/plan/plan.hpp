@@ -2,15 +2,24 @@
 #pragma once
 
 #include "drom/spi/build_context.hpp"
+#include "expr/calendar.hpp"
 #include "saga/plan/definition.hpp"
 
 namespace drom::saga {
 
 struct Node;
 
+// A wait whose deadline depends on the first message alone, and which no condition guards.
+struct EarlyDeadline {
+  size_t rule;
+  bool may_be_missing;  // a loop or an event of the saga can keep it from the wait
+};
+
 struct Plan {
   DefinitionPtr definition;
   std::vector<std::unique_ptr<AsyncProcessor>> calls;  // the node's targets point to these
+  std::vector<EarlyDeadline> deadlines;
+  expr::ZonePtr zone;  // of the saga's own deadline
 };
 
 // Gives the node the definition and its targets. Problems go to context.diagnostics().

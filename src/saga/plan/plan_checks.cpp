@@ -67,25 +67,22 @@ void check_wait(const Config& config, bool has_event, bool has_otherwise, BuildC
            "remove `count`");
 }
 
+void check_reply(const Config& step, BuildContext& context) {
+  for (const auto& [option, needed] : {std::pair("compensationReply", "compensation"),
+                                       {"compensationRefusal", "compensationReply"},
+                                       {"replyTimeout", "compensationReply"}})
+    if (step.given(option) && !step.has(needed))
+      refuse(context, step.where(option),
+             std::string("'") + option + "' has no effect without '" + needed + "'",
+             "add that, or remove this");
+}
+
 void check_passed_reply(const StepSpec& before, const StepSpec& step, BuildContext& context) {
   if (!gets_reply(before, step, context)) return;
   context.diagnostics().warning(
       code_of(Guess::shadowed_value), step.find("action")->where,
       "the action gets the reply of the action before it, not the input of the saga",
       "write `steps: [setBody: { exchangeProperty: SagaInput }, to: URL]` and `singleCall: true`");
-}
-
-// NOLINTNEXTLINE(misc-no-recursion): as deep as the route file
-void check_stops(const StepSpec& step, BuildContext& context) {
-  // In these, `stop` ends one part.
-  if (step.name == "split" || step.name == "multicast" || is_disabled(step, context)) return;
-  if (step.name == "stop")
-    context.diagnostics().warning(
-        code_of(Guess::no_effect), step.where,
-        "`stop` ends only the action of this step, and the saga goes on with its next step",
-        "to end the saga, put sagaComplete or sagaReject behind the sagaStep, in a filter if need be");
-  for (const std::vector<StepSpec>* const nodes : {&step.steps, &step.clauses})
-    for (const StepSpec& node : *nodes) check_stops(node, context);
 }
 
 void check_rounds(const StepSpec& spec, const Definition& saga, size_t loop,

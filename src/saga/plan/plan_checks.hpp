@@ -10,9 +10,8 @@ namespace drom::saga {
 
 void check_saga(const Config& config, BuildContext& context);
 void check_wait(const Config& config, bool has_event, bool has_otherwise, BuildContext& context);
+void check_reply(const Config& step, BuildContext& context);
 void check_passed_reply(const StepSpec& before, const StepSpec& step, BuildContext& context);
-// For a step whose action is a list of steps.
-void check_stops(const StepSpec& step, BuildContext& context);
 // For a loop whose rules are the last ones of `saga`.
 void check_rounds(const StepSpec& spec, const Definition& saga, size_t loop, BuildContext& context);
 

@@ -99,6 +99,13 @@ ConfigSpec step_spec() {
           "Names the step in the tables and in idempotency keys; required in a saga with a name."),
       option("action", text, "The endpoint that does the work."),
       option("compensation", text, "The endpoint that undoes the action."),
+      option("compensationReply", text,
+             "The compensation is done when the saga gets the signal with this event."),
+      option("compensationRefusal", text,
+             "The event of a signal that refuses the compensation, and so parks the saga."),
+      bounded(option("replyTimeout", duration,
+                     "After this time without a reply, the compensation is repeated.", "5m"),
+              1, kTimeoutMax.count()),
       option("completion", text, "The endpoint that is called when the whole saga has succeeded."),
       option("transacted", boolean,
              "Commits the SQL and outbox rows of each call with the state of the saga.", "false"),
@@ -134,6 +141,7 @@ ConfigSpec wait_spec() {
       option(
           "deadline", expression,
           "The timeout as a duration or a point in time. With `timeout` the earlier one counts, and this one can be missing."),
+      zone_option(),
       enum_option("onTimeout", {"compensate", "continue"}, "What the saga does at the timeout.",
                   "compensate")};
   spec.clauses = {event_clause(), reminder_clause(), otherwise_clause()};

@@ -1,6 +1,5 @@
 #include "saga/run/decisions.hpp"
 
-#include "base/moment.hpp"
 #include "expr/guess.hpp"
 
 namespace drom::saga {
@@ -27,19 +26,6 @@ Result<void> check_items(const Value& items, const Record& record, size_t step) 
                "the list has " + std::to_string(count) +
                    " items; a split of a saga takes 10,000, and a saga 100,000 steps",
                "start a saga for each part of the list");
-}
-
-// As milliseconds, the seconds since 1970 of these years are about three weeks. Whole hours indicate
-// such a duration.
-Value as_moment_if_seconds(const Value& deadline, WallTime now) {
-  constexpr std::chrono::seconds kNear = std::chrono::years(10);
-  const int64_t number = deadline.to_int().value_or(0);
-  const auto today = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
-  if (number % 3'600'000 == 0 ||
-      number < std::max((today - kNear).count(), int64_t{1'000'000'000}) ||
-      number > (today + kNear).count())
-    return deadline;
-  return WallTime(std::chrono::seconds(number));
 }
 
 Result<bool> has_another_round(Node& node, Record& record, Messages& messages, size_t step) {
@@ -73,6 +59,16 @@ Result<bool> has_another_round(Node& node, Record& record, Messages& messages, s
   return *count > 0;
 }
 
+Result<milliseconds> time_of_wait(Node& node, const Record& record, size_t rule,
+                                  const Exchange& input, std::optional<milliseconds> timeout) {
+  const StepText& text = record.definition->steps[rule];
+  const Result<Value> value =
+      node.expressions.at(text.expressions.at(0))
+          .evaluate(input, {node.shard.env, record.address.name, text.name});
+  const Result<expr::ZonePtr> zone = value ? node.expressions.zone(text.zone) : value.error();
+  return zone ? time_left(*value, timeout, *zone, node.wall()) : zone.error();
+}
+
 // An error has changed nothing.
 Result<Messages::Output> decide_one(Node& node, Record& record, Messages& messages, size_t step) {
   if (record.rule(step).kind == Kind::loop) {
@@ -100,13 +96,16 @@ Result<Messages::Output> decide_one(Node& node, Record& record, Messages& messag
     machine.chose(step, branch < text.expressions.size() ? branch : kNone);
     return out;
   }
-  const Result<Value> value = node.expressions.at(text.expressions.at(0)).evaluate(*input, scope);
-  if (!value) return value.error();
   if (rule.kind == Kind::wait) {
-    const Result<milliseconds> left = time_left(*value, rule.timeout, node.wall());
+    const Result<milliseconds> left =
+        time_of_wait(node, record, record.state.entries[step].rule, *input, rule.timeout);
     if (!left) return left.error();
     machine.arm(step, *left);
-  } else if (rule.kind == Kind::split) {
+    return out;
+  }
+  const Result<Value> value = node.expressions.at(text.expressions.at(0)).evaluate(*input, scope);
+  if (!value) return value.error();
+  if (rule.kind == Kind::split) {
     if (const Result<void> fits = check_items(*value, record, step); !fits) return fits.error();
     out = messages.of_split(step, *value);
     if (out) machine.split_into(step, value->as_list()->size());
@@ -122,6 +121,21 @@ Result<Messages::Output> decide_one(Node& node, Record& record, Messages& messag
 }
 
 }  // namespace
+
+Result<void> check_deadlines(Node& node, Record& record, Messages& messages,
+                             std::span<const EarlyDeadline> deadlines) {
+  for (const EarlyDeadline& one : deadlines) {
+    const Result<Exchange> first = messages.input(0);
+    if (!first) return first.error();
+    const Rule& rule = record.definition->rules[one.rule];
+    const Result<milliseconds> left = time_of_wait(node, record, one.rule, *first,
+                                                   one.may_be_missing ? kTimeoutMax : rule.timeout);
+    if (left || !record.machine(node.options.policy).cancel()) continue;
+    record.news = record.error =
+        record.definition->steps[one.rule].name + ": " + left.error().message();
+  }
+  return {};
+}
 
 Result<void> decide_pending(Node& node, Record& record, Messages& messages) {
   size_t rounds = 0;
@@ -139,19 +153,6 @@ Result<void> decide_pending(Node& node, Record& record, Messages& messages) {
     if (!handed) return handed;
   }
   return {};
-}
-
-Result<milliseconds> time_left(const Value& deadline, std::optional<milliseconds> timeout,
-                               WallTime now) {
-  const bool missing = deadline.is_null() || deadline == "";
-  if (missing && timeout) return *timeout;
-  if (missing)
-    return Error(ErrorKind::data, "the deadline has no value",
-                 "add a `timeout` for the messages that have none");
-  Result<milliseconds> left = time_until(as_moment_if_seconds(deadline, now), now);
-  if (!left) left.error().what = "the deadline cannot be read: " + left.error().what;
-  if (!left) return left;
-  return std::clamp(*left, milliseconds(0), timeout.value_or(kTimeoutMax));
 }
 
 }  // namespace drom::saga

@@ -3,6 +3,7 @@
 #include "config/secrets.hpp"
 #include "durable/stored_message.hpp"
 #include "durable/tables.hpp"
+#include "expr/variables.hpp"
 #include "spi/saga_service.hpp"
 
 namespace drom::saga {
@@ -361,8 +362,24 @@ Result<void> Messages::read_all() {
   return {};
 }
 
+Result<Object> Messages::latest_variables(std::span<const Item> items) {
+  const bool known = !cache_.variables.empty();
+  for (size_t step = 0; !known && step < record_.inputs.size(); ++step) {
+    if (record_.inputs[step].is_null()) continue;
+    const Result<Exchange> message = unpack(step, record_.inputs[step]);
+    if (!message) return message.error();
+    Object& level = cache_.variables[item_of(step)];
+    for (const auto& [name, value] : message->variables) level.set(name, value);
+  }
+  Object out;
+  for (const Item& item : items)
+    for (const auto& [name, value] : cache_.variables[item])
+      if (!out.find(name)) out.append(name, value);
+  return out;
+}
+
 // The first attempt reads the stored message too, so a call is the same before and after a crash.
-Result<Exchange> Messages::input(size_t step) {
+Result<Exchange> Messages::input(size_t step, bool looks_back) {
   Result<Exchange> out = unpack(step, record_.inputs[step]);
   if (!out) return out;
   out->properties.erase(kNoResult);
@@ -394,6 +411,11 @@ Result<Exchange> Messages::input(size_t step) {
   lent.set(kSagaInput, cache_.first_body);
   lent.set(kSagaInputHeaders, cache_.first_headers);
   lent.set(kSagaResults, std::move(results));
+  if (looks_back) {
+    Result<Object> variables = latest_variables(items);
+    if (!variables) return variables.error();
+    if (!variables->empty()) lent.set(kLaterVariables, std::move(*variables));
+  }
   lend_saga_properties(*out, std::move(lent));
   if (!has_result(record_.state.entries[step])) return out;
   const Result<Value> own = result_of(step);

@@ -41,7 +41,8 @@ class Messages {
   Result<void> hand_on(const Output& output);
 
   // The message for a call or an expression, with the options and the properties of the saga.
-  Result<Exchange> input(size_t step);
+  // `looks_back`: it is for a compensation or completion.
+  Result<Exchange> input(size_t step, bool looks_back = false);
   // For a saga with branches that hand_on() has seen end: the message after its last step.
   std::optional<Exchange> last();
 
@@ -51,6 +52,7 @@ class Messages {
     Value first_body, first_headers, last;
     std::map<size_t, Split> splits;
     std::map<Item, Level> levels;
+    std::map<Item, Object> variables;  // the latest; read when the outcome is decided
   };
   Cache replace_cache(Cache other) { return std::exchange(cache_, std::move(other)); }
 
@@ -67,6 +69,7 @@ class Messages {
   Item item_of(size_t step) const;
   void note(size_t step, Value result);
   Result<void> read_all();
+  Result<Object> latest_variables(std::span<const Item> items);
   const Object& results_of(Item item);
 
   Record& record_;

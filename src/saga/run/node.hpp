@@ -8,6 +8,7 @@
 #include "durable/bucket_owner.hpp"
 #include "machines/saga_site.hpp"
 #include "observe/stalls.hpp"
+#include "saga/plan/deadline.hpp"
 #include "saga/plan/expressions.hpp"
 #include "saga/plan/targets.hpp"
 #include "saga/run/lost_commits.hpp"
@@ -20,7 +21,6 @@
 
 namespace drom::saga {
 
-inline constexpr milliseconds kTimeoutMax{int64_t{3660} * 86'400'000};
 // Replaces the id of a runner that has stopped in good order, so that its calls count as no crash.
 inline constexpr const char* kStoppedRunner = "stopped";
 

@@ -35,11 +35,12 @@ Run::Run(Node& node, Record given)
   remember();
 }
 
-Result<void> Run::begin(Value first_message) {
+Result<void> Run::begin(Value first_message, std::span<const EarlyDeadline> deadlines) {
   record.born = node_.shard.clock.steady();
   record.runner = node_.owner.id();
   machine().begin();
   Result<void> done = messages_.hand_on({.next = std::move(first_message)});
+  if (done) done = check_deadlines(node_, record, messages_, deadlines);
   if (done && !time_out()) done = decide_pending(node_, record, messages_);
   unsaved_ = false;
   remember();

@@ -3,8 +3,10 @@
 // database, just ends; recovery reads the row again. Event loop thread only.
 #pragma once
 
+#include "machines/saga_signal_order.hpp"
 #include "rt/gate.hpp"
 #include "rt/wait_list.hpp"
+#include "saga/plan/plan.hpp"
 #include "saga/run/messages.hpp"
 #include "saga/run/node.hpp"
 #include "spi/call_record.hpp"
@@ -19,7 +21,7 @@ class Run : public std::enable_shared_from_this<Run> {
   Run(Node& node, Record record);
 
   // For a new saga, which the caller then saves.
-  Result<void> begin(Value first_message);
+  Result<void> begin(Value first_message, std::span<const EarlyDeadline> deadlines);
   // Runs in the background, so the saga does not depend on the caller, and waits up to 30 s.
   // If `by` is in a transaction, both happen after its commit.
   static async<> follow(std::shared_ptr<Run> run, const Exchange& by);
@@ -67,7 +69,10 @@ class Run : public std::enable_shared_from_this<Run> {
 
   // run_waits.cpp
   async<Result<bool>> end_waits(UnitOfWork& unit);  // true: it has locked the saga in `unit`
-  async<Result<std::vector<size_t>>> signalled_waits(UnitOfWork* unit);
+  async<Result<std::vector<Arrival>>> arrivals(UnitOfWork* unit);
+  async<Result<void>> take_in_order(UnitOfWork* unit);
+  async<Result<void>> take_reply(size_t step, UnitOfWork* unit);
+  void miss_reply(size_t step, std::string why, bool refused);
   async<Result<void>> take_signals(size_t step, UnitOfWork* unit);
   Result<void> expire(size_t step);
 
@@ -79,6 +84,7 @@ class Run : public std::enable_shared_from_this<Run> {
   async<Result<bool>> fail(Due due, const Error& error, const CallRecord& calls);
   Failure judge(Due due, const Error& error, const CallRecord& calls);
   void note_failure(Due due, const Error& error, const CallRecord& calls);
+  void note_error(size_t step, const std::string& error);
   Result<void> pass_on(Due due, const Messages::Output& output);
 
   Node& node_;

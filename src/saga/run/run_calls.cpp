@@ -66,9 +66,9 @@ bool Run::is_wanted(Due due, uint64_t ticket) const {
 }
 
 Result<Exchange> Run::input_of(Due due) {
-  Result<Exchange> out = messages_.input(due.step);
-  if (!out) return out;
   const bool acts = due.call == Call::action;
+  Result<Exchange> out = messages_.input(due.step, !acts);
+  if (!out) return out;
   if (!acts) attach(*out, std::make_shared<RequiredCall>());
   out->message.headers.set(kSagaHeader, record.id);
   // An action that runs several times cannot have the id of the first message.
@@ -200,7 +200,11 @@ Result<void> Run::pass_on(Due due, const Messages::Output& output) {
   if (undecided(record.state.status) && !troubled) record.error.clear();
   if (due.call == Call::completion && !record.error.empty() && record.given_up() == 0)
     record.error.clear();
-  machine().succeeded(due);
+  if (due.call == Call::compensation && !record.text(due.step).reply.empty()) {
+    machine().await_reply(due.step);
+  } else {
+    machine().succeeded(due);
+  }
   if (record.state.status == Status::completed) record.error.clear();
   return messages_.hand_on(output);
 }
@@ -227,6 +231,12 @@ Failure Run::judge(Due due, const Error& error, const CallRecord& calls) {
   return failure;
 }
 
+void Run::note_error(size_t step, const std::string& error) {
+  if (record.state.entries[step].mark == Mark::undo_failed && record.given_up() == 1)
+    record.reason = record.error;
+  record.error = record.name(step) + ": " + error;
+}
+
 void Run::note_failure(Due due, const Error& error, const CallRecord& calls) {
   // In a route, the error has skipped the steps after the call.
   if (due.call == Call::compensation && !record.rule(due.step).local && calls.sent > 0 &&
@@ -243,9 +253,7 @@ void Run::note_failure(Due due, const Error& error, const CallRecord& calls) {
   machine().failed(due, failure, node_.shard.rng.next());
   const Entry& entry = record.state.entries[due.step];
   // The reason for a compensation stays while that compensation is repeated.
-  if (entry.mark == Mark::undo_failed && record.given_up() == 1) record.reason = record.error;
-  if (!back || entry.mark == Mark::undo_failed)
-    record.error = record.name(due.step) + ": " + with_answer(error);
+  if (!back || entry.mark == Mark::undo_failed) note_error(due.step, with_answer(error));
   const bool again = record.state.open.contains(due.step) && entry.alarm > record.now;
   const SteadyTime now = node_.shard.clock.steady();
   if (again) {

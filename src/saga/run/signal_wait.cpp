@@ -7,9 +7,12 @@ namespace drom::saga {
 SignalWait::SignalWait(const Definition* saga, std::string event)
     : saga_(saga), event_(std::move(event)) {
   const size_t rule = saga ? saga->find(rule_name(event_)) : kNone;
-  if (rule != kNone && saga->rules[rule].signals > 0 &&
-      std::cmp_equal(std::ranges::count(event_, '['), saga->splits_around(rule)))
-    rule_ = rule;
+  const size_t answered = saga ? saga->find_answered(rule_name(event_)) : kNone;
+  const auto fits = [this](size_t i) {
+    return i != kNone && std::cmp_equal(std::ranges::count(event_, '['), saga_->splits_around(i));
+  };
+  if (fits(rule) && saga->rules[rule].signals > 0) rule_ = rule;
+  if (fits(answered)) answered_ = answered;
 }
 
 std::vector<std::pair<std::string, int64_t>> SignalWait::items() const {
@@ -24,7 +27,12 @@ std::vector<std::pair<std::string, int64_t>> SignalWait::items() const {
 
 std::string SignalWait::rivals(const sql::Syntax& syntax, List& params) const {
   std::string out;
-  if (rule_ == kNone || saga_->rules[rule_].kind != Kind::event || is_in_loop()) return out;
+  if (is_answer()) {
+    const StepText& step = saga_->steps[answered_];
+    const std::string& other = is_refusal() ? step.reply : step.refusal;
+    return bind_text(syntax, other + event_.substr(rule_name(event_).size()), params);
+  }
+  if (rule_ == kNone || saga_->rules[rule_].kind != Kind::event) return out;
   for (const size_t other : saga_->rules[saga_->rules[rule_].parent].branches)
     if (other != rule_ && other != kNone && saga_->rules[other].kind == Kind::event)
       out += (out.empty() ? "" : ", ") + bind_text(syntax, name(other), params);
@@ -32,6 +40,11 @@ std::string SignalWait::rivals(const sql::Syntax& syntax, List& params) const {
 }
 
 std::strong_ordering SignalWait::progress(const Record& saga, size_t round) const {
+  if (is_answer())
+    return saga.state.status == Status::compensating &&
+                   std::ranges::count(saga.open_signals(), event_) > 0
+               ? std::strong_ordering::equal
+               : std::strong_ordering::greater;
   size_t loop = rule_;
   while (saga_->rules[loop].kind != Kind::loop) loop = saga_->rules[loop].parent;
   size_t begun = 0;

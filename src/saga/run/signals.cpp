@@ -2,6 +2,7 @@
 
 #include "durable/stored_message.hpp"
 #include "expr/guess.hpp"
+#include "rt/virtual_time.hpp"
 #include "saga/plan/plan_specs.hpp"
 #include "saga/run/blocks.hpp"
 #include "saga/run/run.hpp"
@@ -16,13 +17,14 @@ constexpr std::string_view kAccepted = "accepted", kDuplicate = "duplicate", kLa
 constexpr std::string_view kUnmatched = "unmatched";
 
 // Signals beyond those that a wait can take are not stored, nor is one whose rival was first.
-// created_at gives their order, so it rises also when the clock steps back.
+// created_at gives the order of all signals of a saga, so it rises with each, whatever the clock says.
 constexpr const char* kSignal = R"({insert} drom_saga_event
   (service, name, correlation, event, message_id, body, created_at)
 SELECT $1{text}, $2{text}, $3{text}, $4{text}, $5{text}, $6{bytea},
   CASE WHEN known.latest >= {now} THEN known.latest + 1 ELSE {now} END
-FROM (SELECT count(body) AS n, max(created_at) AS latest FROM drom_saga_event WHERE service = $1{text} AND name = $2{text}
-  AND {EXACT correlation = $3{text}} AND event = $4{text}) AS known WHERE known.n < $7{bigint}{first}{unless_known})";
+FROM (SELECT count(CASE WHEN event = $4{text} AND body IS NOT NULL THEN 1 END) AS n, max(created_at) AS latest
+  FROM drom_saga_event WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}}) AS known
+WHERE known.n < $7{bigint}{first}{unless_known})";
 
 // Holds back the saga's next commit until the signal is committed. A timeout of the wait that has
 // already looked for signals loses its version check, so an accepted signal is never too late.
@@ -33,12 +35,17 @@ SET version = version + CASE WHEN status = 'waiting' AND step = $2{text} AND wak
   THEN $3{bigint} ELSE 0 END
 WHERE id = $1{text})";
 constexpr const char* kWaitState =
-    R"(SELECT s.status, s.deadline_at - {now}, t.state, t.error, t.targets
+    R"(SELECT s.status, s.deadline_at - {now}, t.state, t.error, t.targets,
+  (SELECT max(e.created_at) FROM drom_saga_event AS e
+   WHERE e.name = s.name AND {EXACT e.correlation = s.correlation} AND e.service = s.service) - {now}
 FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.step = $2{text}
 WHERE s.id = $1{text})";
 
 constexpr const char* kRival = R"(SELECT 1 FROM drom_saga_event WHERE service = $1{text} AND
   name = $2{text} AND {EXACT correlation = $3{text}} AND event IN ({rivals}))";
+constexpr const char* kAhead = R"(SELECT body FROM drom_saga_event WHERE service = $1{text} AND
+  name = $2{text} AND {EXACT correlation = $3{text}} AND event IN ($4{text}{rivals}) AND body IS NOT NULL
+ORDER BY created_at DESC {LIMIT $5{bigint}})";
 constexpr const char* kIsSpent =
     R"(SELECT CASE WHEN body IS NULL THEN 1 ELSE 0 END FROM drom_saga_event
 WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}} AND event = $4{text} AND message_id = $5{text})";
@@ -56,7 +63,7 @@ std::vector<sql::Command> signal_commands(Store& store, const Address& at, const
                                                 signal.message_id, std::move(body), room});
   sql::Command rival = store.command(kRival, {at.service, at.name, at.correlation});
   const auto with_rivals = [&](List& params) {
-    const std::string list = wait.rivals(store.syntax(), params);
+    const std::string list = wait.is_in_loop() ? "" : wait.rivals(store.syntax(), params);
     return list.empty() ? list : sql::fill(rival.sql, {{"rivals", list}});
   };
   const std::string lost = with_rivals(insert.params);
@@ -81,6 +88,11 @@ Result<std::string_view> outcome_of_signal(
   const List& saga = done.back().rows.at(0);
   const std::string_view status = saga[0].raw(), mark = saga[2].raw();
   const bool stored = done[1].affected > 0, found = done.size() > 3 && !done[2].rows.empty();
+  if (wait.is_answer()) {
+    if (progress == 0 && !found) return stored ? kAccepted : kDuplicate;
+    return mark == name_of(wait.is_refusal() ? Mark::undo_failed : Mark::undone) ? kDuplicate
+                                                                                 : kLate;
+  }
   // The repetition of a signal that was taken is not late. Only a timeout leaves an error at a wait.
   if (wait.is_in_loop() ? found && durable::integer(done[2].rows[0][0]) == 1
                         : !found && mark == name_of(Mark::done) && saga[3].is_null())
@@ -97,6 +109,22 @@ Result<std::string_view> outcome_of_signal(
     return Error(ErrorKind::transient, "1,000 signals already wait for the rounds of the saga",
                  "deliver it again when the saga has caught up");
   return stored ? kAccepted : kDuplicate;
+}
+
+// True if the signals that are stored already will end the wait of this round.
+async<Result<bool>> is_round_taken(Store& store, Address at, SignalWait wait, Signal signal,
+                                   UnitOfWork& unit) {
+  sql::Command select =
+      store.command(kAhead, {at.service, at.name, at.correlation, signal.event, wait.count()});
+  const std::string rivals = wait.rivals(store.syntax(), select.params);
+  select.sql = sql::fill(std::move(select.sql), {{"rivals", rivals.empty() ? "" : ", " + rivals}});
+  const Result<sql::Rows> found = co_await store.query(std::move(select), &unit);
+  if (!found) co_return found.error();
+  co_return wait.count() == std::ranges::count_if(found->rows, [&signal](const List& row) {
+    const Result<Exchange> stored = durable::restore_message(row[0].raw());
+    const Value* const round = stored ? stored->message.headers.find(kRoundHeader) : nullptr;
+    return !round || std::cmp_equal(durable::integer(*round), *signal.round);
+  });
 }
 
 // True if a split is off the path, or its list is shorter than the item of the signal.
@@ -120,24 +148,39 @@ Error no_saga(const Address& at) {
 
 // Runs the saga if it waits. It looks after the commit of the signal, as a saga that begins to wait
 // looks for signals after its own.
+// Release 0.4.0 orders the signals of different events by the clock alone. So the sender is not
+// answered before the clock has caught up with the `lead` that a burst has given to created_at.
 class Nudge final : public DeferredAction {
  public:
-  Nudge(Node& node, Address address) : node_(node), address_(std::move(address)) {}
+  Nudge(Node& node, Address address, milliseconds lead)
+      : node_(node), address_(std::move(address)), caught_up_(node.shard.clock.steady()) {
+    // A longer one comes from a clock that has stepped back.
+    if (lead > milliseconds(0) && lead <= milliseconds(2 * kSignalsMax) &&
+        !VirtualTime::of(node.shard.io).passed_ms)
+      caught_up_ += lead + milliseconds(1);
+  }
 
   async<Result<void>> run() override {
-    const Result<Store::Summary> saga = co_await node_.store.find(address_, nullptr);
-    // After an error recovery finds the signal.
-    if (!saga || !saga->listens) co_return Result<void>();
-    Record record;
-    record.id = saga->id;
-    const Exchange outside;
-    co_await Run::follow(std::make_shared<Run>(node_, std::move(record)), outside);
+    co_await wake();
+    const auto left = std::chrono::ceil<milliseconds>(caught_up_ - node_.shard.clock.steady());
+    if (left > milliseconds(0)) co_await node_.shard.clock.sleep(left);
     co_return Result<void>();
   }
 
  private:
+  async<> wake() {
+    const Result<Store::Summary> saga = co_await node_.store.find(address_, nullptr);
+    // After an error recovery finds the signal.
+    if (!saga || !saga->listens) co_return;
+    Record record;
+    record.id = saga->id;
+    const Exchange outside;
+    co_await Run::follow(std::make_shared<Run>(node_, std::move(record)), outside);
+  }
+
   Node& node_;
   Address address_;
+  SteadyTime caught_up_;
 };
 
 }  // namespace
@@ -217,21 +260,29 @@ async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange) {
   own.isolation = Isolation::read_committed;
   UnitOfWork* unit = exchange.unit;
   std::strong_ordering progress = std::strong_ordering::equal;
-  if (signal.round && wait.is_in_loop()) {
+  bool taken = false;
+  if ((signal.round && wait.is_in_loop()) || wait.is_answer()) {
     if (!unit) unit = &own;
     const Result<Record> locked = co_await node.store.lock(known->id, *unit);
     if (!locked) co_return locked.error();
-    progress = wait.progress(*locked, *signal.round);
+    progress = wait.progress(*locked, signal.round.value_or(0));
+    if (progress == 0 && !wait.is_answer()) {
+      const Result<bool> ahead = co_await is_round_taken(node.store, at, wait, signal, *unit);
+      if (!ahead) co_return ahead.error();
+      taken = *ahead;
+    }
   }
   std::vector<sql::Command> commands =
       signal_commands(node.store, at, known->id, wait, signal, durable::blob(std::move(*body)),
-                      progress == 0 ? kSignalsMax : 0);
+                      progress == 0 && !taken ? kSignalsMax : 0);
   const Result<std::vector<sql::Rows>> done = co_await node.store.run(std::move(commands), unit);
   if (!done) co_return done.error();
   if (unit == &own) {
     const Result<void> committed = co_await own.commit();
     if (!committed) co_return committed;
   }
+  // Unless it is one of those signals.
+  if (taken && (*done)[2].rows.empty()) progress = std::strong_ordering::greater;
   const std::string title = "the saga " + at.name + "/" + at.correlation;
   if (done->back().rows.empty() && wait.is_missing())
     node.shard.log.warn(at.name, "the signal '" + signal.event + "' is kept for " + title +
@@ -255,7 +306,10 @@ async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange) {
                                           : "undo what the signal reports");
     node.shard.log.warn(at.name, text);
   }
-  auto nudge = std::make_unique<Nudge>(node, at);
+  const milliseconds lead(wait.is_straight() || done->back().rows.empty()
+                              ? 0
+                              : durable::integer(done->back().rows[0][5]));
+  auto nudge = std::make_unique<Nudge>(node, at, lead);
   if (!exchange.unit) co_return co_await nudge->run();
   exchange.unit->defer(std::move(nudge));
   co_return Result<void>();

@@ -59,6 +59,7 @@ void Record::mark_saved() {
   step_errors.clear();
   new_inputs.clear();
   spent.clear();
+  answered.clear();
 }
 
 size_t Record::item_of(size_t step) const {
@@ -74,6 +75,14 @@ std::string Record::name(size_t step) const {
   std::string out = text(step).name;
   for (const size_t number : numbers_of(*this, step, false))
     out += "[" + std::to_string(number) + "]";
+  return out;
+}
+
+std::vector<std::string> Record::answers(size_t step) const {
+  const std::string items = name(step).substr(text(step).name.size());
+  std::vector<std::string> out;
+  for (const std::string& event : {text(step).reply, text(step).refusal})
+    if (!event.empty()) out.push_back(event + items);
   return out;
 }
 
@@ -125,6 +134,8 @@ size_t Record::given_up() const {
 std::vector<std::string> Record::open_signals() const {
   constexpr size_t kMost = 100;
   std::vector<std::string> out;
+  if (state.status == Status::compensating && !state.open.empty())
+    return answers(*state.open.begin());
   if (!undecided(state.status) && state.status != Status::completion_failed) return out;
   for (const size_t step : state.open)
     if (rule(step).signals > 0 && out.size() < kMost) out.push_back(name(step));

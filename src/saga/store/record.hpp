@@ -31,6 +31,8 @@ struct Record {
   // "book[2]" for the third item of a split, or for the third round of a reminder. A step has the
   // same name in each round of a loop, and a vacant entry has none.
   std::string name(size_t step) const;
+  // The events that answer its compensation, with its items: the reply, and perhaps a refusal.
+  std::vector<std::string> answers(size_t step) const;
   std::string key(Due due) const;  // the idempotency key
   // The entry that begins the item that this one belongs to; kNone outside of splits.
   size_t item_of(size_t step) const;
@@ -71,6 +73,7 @@ struct Record {
   std::set<size_t> new_inputs;                // of stored entries, to be saved
   // The event and message id of each signal that a loop has taken, to be saved.
   std::vector<std::pair<std::string, std::string>> spent;
+  std::string answered;                    // the event of a reply to a compensation, to be deleted
   std::map<std::string, int64_t> untaken;  // by event: the signals that this commit drops
   std::string news;                        // to be logged after the commit
 };

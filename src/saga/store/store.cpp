@@ -65,6 +65,9 @@ constexpr const char* kSpendSignal =
     "UPDATE drom_saga_event SET body = NULL WHERE service = $3{text} AND name = $4{text} AND "
     "{EXACT correlation = $5{text}} AND event = $6{text} AND message_id = $7{text} AND "
     "EXISTS (SELECT 1 {won})";
+constexpr const char* kEraseEvent =
+    "DELETE FROM drom_saga_event WHERE service = $3{text} AND name = $4{text} AND "
+    "{EXACT correlation = $5{text}} AND event = $6{text} AND EXISTS (SELECT 1 {won})";
 constexpr const char* kForgetSignals = R"(DELETE FROM drom_saga_event
 WHERE service = $3{text} AND name = $4{text} AND {EXACT correlation = $5{text}} AND event = $6{text}
   AND body IS NULL AND EXISTS (SELECT 1 {won}) AND created_at < (SELECT min(k.created_at) FROM (
@@ -190,18 +193,19 @@ void restore_alarm(Record& record) {
       rings ? std::optional(record.now + *record.state.pause) : std::nullopt;
 }
 
-// With branches or loops, a saga can complete without coming to a wait whose signal it has accepted.
+// A saga can end without coming to a wait whose signal it has accepted, unless it completes straight.
 bool counts_signals(const Record& record) {
-  return record.state.status == Status::completed && !record.definition->straight &&
-         record.definition->waits();
+  return ended(record.state.status) && record.definition->waits() &&
+         (record.state.status != Status::completed || !record.definition->straight);
 }
 
 // `stored` is the answer to kCountEvents. Outside of loops, it includes the signals that were taken.
 void note_untaken(const sql::Rows& stored, Record& record) {
   std::map<std::string, int64_t> counts;
   for (const List& row : stored.rows) counts[row[0].to_text()] = integer(row[1]);
-  for (const auto& [step, taken] : record.signals)
-    if (loop_around(record.definition->rules, record.state.entries[step].rule) == kNone)
+  for (size_t step = 0; step < record.state.entries.size(); ++step)
+    if (const Entry& entry = record.state.entries[step];
+        entry.mark == Mark::done && loop_around(record.definition->rules, entry.rule) == kNone)
       counts.erase(record.name(step));
   for (const auto& [event, count] : counts) record.untaken[event] += count;
 }
@@ -348,7 +352,8 @@ sql::Command Store::write_head(Record& record) {
   }
   int64_t signals = 0;  // the fewest that can end a wait
   for (const size_t step : record.view().awaited())
-    if (signals == 0 || record.rule(step).signals < signals) signals = record.rule(step).signals;
+    if (signals == 0 || record.rule(step).signals < signals)
+      signals = std::max<int64_t>(record.rule(step).signals, 1);
   List params{record.id,
               record.next_stamp,
               name_of(state.status),
@@ -413,6 +418,9 @@ std::vector<sql::Command> Store::writes(Record& record) {
     if (i + 1 == record.spent.size() || record.spent[i + 1].first != event)
       out.push_back(command(kForgetSignals, key));
   }
+  if (!record.answered.empty())
+    out.push_back(command(
+        kEraseEvent, {record.id, stamp, at.service, at.name, at.correlation, record.answered}));
   if (!ended(record.state.status)) return out;
   out.push_back(command(kEraseInputs, {record.id, stamp}));
   if (counts_signals(record))
@@ -424,7 +432,7 @@ std::vector<sql::Command> Store::writes(Record& record) {
 
 std::optional<sql::Command> Store::merged_write(Record& record, bool must_win) {
   if (!syntax_.writable_ctes || !record.state.reused.empty() || !record.spent.empty() ||
-      counts_signals(record))
+      !record.answered.empty() || counts_signals(record))
     return std::nullopt;
   const std::vector<Entry>& entries = record.state.entries;
   const size_t known = record.state.saved;

@@ -111,9 +111,12 @@ inline: |
                   constant: 2
                   steps:
                     - sagaWait: { name: sent, timeout: 1h, onTimeout: continue }
-                    - sagaWait:
-                        name: answer
-                        event: [{ name: paid, steps: [sagaStep: { name: thank, action: "mock:thank" }] }, { name: bounced }]
+                    - filter:
+                        simple: "${exchangeProperty.CamelLoopIndex} > 0"
+                        steps:
+                          - sagaWait:
+                              name: answer
+                              event: [{ name: paid, steps: [sagaStep: { name: thank, action: "mock:thank" }] }, { name: bounced }]
   - from: { uri: "direct:bill", steps: [toD: "saga:signal?name=bills&event=${body}&correlation=one&round=0"] }
   - from: { uri: "direct:signal", steps: [toD: "saga:signal?name=${header.saga}&event=${header.event}&correlation=one"] }
   - from: { uri: "direct:item", steps: [to: "saga:signal?name=cart&event=item&correlation=one&messageId=${body}"] }
@@ -223,8 +226,6 @@ tests:
   - name: nor does one that its round has accepted and not taken
     do:
       - send: { to: "direct:bills" }
-      - send: { to: "direct:bill", body: bounced }
-      - advance: 1s
       - send: { to: "direct:bill", body: paid }
       - advance: 3h
     expect:

@@ -1,6 +1,7 @@
-"""Sagas with loops in real processes on each database, and beside release 0.3.0. Argument: the program `drom`."""
+"""Sagas with loops in real processes on each database, and beside earlier releases. Argument: the program `drom`."""
 import json
 import pathlib
+import re
 import subprocess
 import sys
 import unittest
@@ -30,6 +31,10 @@ ROUTES = """
       - setBody: {header: SagaSignal}
 - from: {uri: "platform-http:/undo", steps: [to: "saga:compensate?name=plan&correlation=${header.n}", setBody: {header: SagaStatus}]}
 """
+STOPS = """- from: {uri: "direct:outer", steps: [filter: {header: a, steps: [to: "direct:outer"]}, to: "direct:inner"]}
+- from: {uri: "direct:parts", steps: [split: {tokenize: ",", steps: [to: "direct:inner"]}]}
+- from: {uri: "direct:inner", steps: [stop: {}]}
+"""
 WAIT = "sagaWait: {name: tick}"
 CHARGE = "sagaStep: {name: charge, action: 'URL/charge/${header.n}', compensation: URL/refund}"
 LOOP = f"loop: {{constant: 500, steps: [{CHARGE}, {WAIT}]}}\n          event: [{{name: cancel}}]"
@@ -56,8 +61,8 @@ class Sqlite(unittest.TestCase):
         self.addCleanup(node.kill)
         return node
 
-    def post(self, node, path, body="x", status=200):
-        found, _, text = node.request("POST", path + "?n=1", body, {"Content-Type": "text/plain"})
+    def post(self, node, path, body="x", status=200, saga=1):
+        found, _, text = node.request("POST", f"{path}?n={saga}", body, {"Content-Type": "text/plain"})
         self.assertEqual(found, status, node.log())
         return text.decode()
 
@@ -91,6 +96,55 @@ class Sqlite(unittest.TestCase):
         self.post(node, "/tick", "1", status=503)
         self.assertEqual([self.post(node, "/tick", number) for number in "001"], ["accepted", "duplicate", "accepted"])
         self.assertEqual(self.keys[-1], "charge/2/do")
+
+    def test_a_burst_keeps_its_order_also_beside_the_last_release(self):
+        cart = ("loop: {constant: 500, steps: [sagaWait: {name: next, event: [{name: tick, steps: [sagaStep: "
+                "{name: put, transacted: true, action: 'sql:INSERT INTO line VALUES (:#${variable.tick})'}]}, "
+                "{name: done, steps: [sagaComplete: {}]}]}]}")
+        send = "to: 'saga:signal?name=plan&correlation=${header.n}&event=%s&messageId=${body}'"
+        more = (f"- from: {{uri: 'platform-http:/burst', steps: [transacted: {{}}, split: {{tokenize: ',', steps: [{send % 'tick'}]}}]}}\n"
+                f"- from: {{uri: 'platform-http:/done', steps: [{send % 'done'}]}}\n")
+        change = "- from: {uri:", more + "- from: {uri:"
+        self.db.rows("CREATE TABLE line (item varchar(9))")
+        new = self.node(cart, change=change)
+        old = self.node(cart, released_program("0.4.0", self.enterContext(data_folder())), change=change)
+        items = [f"i{number}" for number in range(60, 0, -1)]
+        # All signals are stored before their saga starts, and so wait together.
+        for number, (bursts, ends, runs) in enumerate([(new, new, old), (new, old, new), (old, new, new)], 1):
+            self.post(bursts, "/burst", ",".join(items), saga=number)
+            self.post(ends, "/done", saga=number)
+            self.post(runs, "/start", saga=number)
+            until(lambda number=number: self.db.count("drom_saga WHERE status = 'completed'") == number, "the end")
+            self.assertEqual(self.db.count("line"), number * len(items))
+
+    def test_a_compensation_waits_for_its_reply_through_a_kill(self):
+        step = ("sagaStep: {name: hold, action: URL/hold, compensation: URL/free, compensationReply: tick, compensationRefusal: nay}"
+                "\n            - sagaWait: {name: never}")
+        node = self.node(step)
+        self.post(node, "/start")
+        self.assertEqual((self.post(node, "/tick"), self.post(node, "/undo")), ("late", "compensating"))
+        node.kill()
+        self.assertIn("Waits for the reply to the compensation of step 'hold' in saga plan", self.drom("trace", "1"))
+        old = self.node(WAIT, released_program("0.4.0", self.enterContext(data_folder())))
+        until(lambda: "are left to other processes" in old.log(), "the old process says so")
+        node = self.node(step)
+        self.drom("saga", "signal", "plan/1", "nay")
+        until(lambda: self.db.count("drom_saga WHERE status = 'compensation_failed'"), "the refusal")
+        self.drom("saga", "retry", "plan/1")
+        until(lambda: self.db.count("drom_saga WHERE status = 'compensating' AND signals = 1"), "the next wait")
+        self.assertEqual([self.post(node, "/tick") for _ in range(2)], ["accepted", "duplicate"])
+        self.assertEqual(self.keys, ["open/do", "hold/do", "hold/undo", "open/undo", "hold/undo"])
+        self.assertEqual((self.db.count("drom_saga WHERE status = 'compensated'"), self.db.count("drom_saga_event")), (1, 0))
+
+    def test_the_trace_has_each_round_and_no_event_that_has_not_come(self):
+        node = self.node(LOOP, properties="drom.history.enabled=true\n")
+        self.post(node, "/start")
+        for tick in range(24):
+            self.post(node, "/tick", str(tick))
+        until(lambda: "sagaStep, round 25" in self.drom("trace", "1"), "the history")
+        shown = self.drom("trace", "1")
+        self.assertEqual(re.findall(r"sagaStep, round (\d+) \(charge", shown), [str(number) for number in range(1, 26)])
+        self.assertNotIn("cancel:", shown)
 
     def test_the_last_release_leaves_it_to_others(self):
         release = released_program("0.3.0", self.enterContext(data_folder()))
@@ -130,9 +184,13 @@ class Warnings(unittest.TestCase):
                            (f"loop: {{constant: 3, steps: [{call}, {WAIT}]}}", "reply of the round before"),
                            (f"loop: {{constant: true, doWhile: true, copy: true, steps: [{call}, {WAIT}]}}", ""),
                            (f"sagaStep: {{name: a, steps: [filter: {{header: a, steps: [stop: {{}}]}}]}}\n            - {WAIT}",
-                            "sagaComplete")]:
+                            "sagaComplete"),
+                           (f"sagaStep: {{name: a, action: 'direct:outer'}}\n            - {WAIT}", "the `stop` in direct:outer"),
+                           (f"sagaStep: {{name: a, action: 'direct:parts'}}\n            - {WAIT}", ""),
+                           ("sagaWait: {name: tick, deadline: {constant: P1M}}", "needs `timeZone`"),
+                           ("sagaWait: {name: tick, deadline: {constant: P1M}, timeZone: Europe/Berlin}", "")]:
             with self.subTest(step):
-                routes = ROUTES.replace("STEP", step).replace("URL", "http://a.invalid")
+                routes = (ROUTES + STOPS).replace("STEP", step).replace("URL", "http://a.invalid")
                 file.write_text(routes.replace("BEAN", Database("sqlite", ".").bean))
                 said = subprocess.check_output([DROM, "validate", file], stderr=subprocess.STDOUT, text=True)
                 self.assertIn(part, said)

@@ -1,0 +1,115 @@
+#include "saga/plan/deadline.hpp"
+
+#include "base/moment.hpp"
+#include "base/text.hpp"
+#include "expr/time_guess.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom::saga {
+namespace {
+
+constexpr const char* kPeriodHint =
+    "write a period of the calendar as `deadline: { constant: P1M }`, with `timeZone`";
+
+// As milliseconds, the seconds since 1970 of these years are about three weeks. Whole hours indicate
+// such a duration.
+Value as_moment_if_seconds(const Value& deadline, WallTime now) {
+  constexpr std::chrono::seconds kNear = std::chrono::years(10);
+  const int64_t number = deadline.to_int().value_or(0);
+  const auto today = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
+  if (number % 3'600'000 == 0 ||
+      number < std::max((today - kNear).count(), int64_t{1'000'000'000}) ||
+      number > (today + kNear).count())
+    return deadline;
+  return WallTime(std::chrono::seconds(number));
+}
+
+Result<milliseconds> read(const Value& deadline, const expr::ZonePtr& zone, WallTime now) {
+  Result<milliseconds> plain = time_until(as_moment_if_seconds(deadline, now), now);
+  const std::string_view text = deadline.letters();
+  const bool has_period = text.starts_with('P') || text.find("/P") != kNone;
+  if (!zone && !plain && has_period)
+    plain.error().hint = "a period of the calendar, such as P1M, needs `timeZone`";
+  if (!zone || (!has_period && !expr::is_local_time(text))) return plain;
+  const Result<WallTime> moment = expr::calendar_moment(text, now, zone);
+  if (!moment) return moment.error();
+  return std::chrono::ceil<milliseconds>(*moment - now);
+}
+
+// In the words of Simple; nullopt for a language whose reads cannot be told.
+std::optional<std::string> as_simple(const OptionText& written) {
+  if (!written.is_expression) return written.text;
+  const ExpressionSpec& spec = written.expression;
+  if (spec.native) return std::nullopt;
+  if (is_among(spec.language, {"simple", "constant"})) return spec.text;
+  if (is_among(spec.language, {"header", "exchangeProperty"}))
+    return "${" + spec.language + "." + spec.text + "}";
+  return std::nullopt;
+}
+
+}  // namespace
+
+Result<milliseconds> time_left(const Value& deadline, std::optional<milliseconds> timeout,
+                               const expr::ZonePtr& zone, WallTime now) {
+  const bool missing = deadline.is_null() || deadline == "";
+  if (missing && timeout) return *timeout;
+  if (missing)
+    return Error(ErrorKind::data, "the deadline has no value",
+                 "add a `timeout` for the messages that have none");
+  Result<milliseconds> left = read(deadline, zone, now);
+  if (!left) left.error().what = "the deadline cannot be read: " + left.error().what;
+  if (!left) return left;
+  return std::clamp(*left, milliseconds(0), timeout.value_or(kTimeoutMax));
+}
+
+OptionSpec zone_option() {
+  OptionSpec out = option(
+      "timeZone", OptionType::text,
+      "The zone of `deadline`. With it, that can be a period of the calendar, such as P1M, or a local time.");
+  out.example = "Europe/Berlin";
+  return out;
+}
+
+expr::ZonePtr check_deadline(const StepSpec& spec, const Config& config, BuildContext& context) {
+  const OptionText* const written = spec.find("deadline");
+  Result<expr::ZonePtr> zone = expr::ZonePtr();
+  if (config.has("timeZone")) zone = expr::TimeZone::named(config.text("timeZone"));
+  if (zone && *zone && !written)
+    zone = Error(ErrorKind::config, "'timeZone' has no effect without a deadline", kPeriodHint);
+  if (const std::string_view timeout = spec.text("timeout");
+      timeout.starts_with('P') && !parse_duration(timeout))
+    zone = Error(ErrorKind::config, "a timeout has a fixed length", kPeriodHint);
+  if (!zone) {
+    context.diagnostics().error("E0505", config.where("timeZone"), zone.error().what,
+                                zone.error().hint);
+    return nullptr;
+  }
+  const std::optional<std::string> text = written ? as_simple(*written) : std::nullopt;
+  if (!text || text->find("${") != kNone || !config.expression("deadline")) return *zone;
+  const Result<Value> value =
+      config.expression("deadline")->evaluate(Exchange(), {context.env(), context.route_id(), ""});
+  const Result<milliseconds> left =
+      value ? time_left(*value, kTimeoutMax, *zone, context.clock().wall()) : milliseconds(0);
+  if (!left)
+    context.diagnostics().warning(code_of({Guess::unclear_time, "unreadable-deadline", {0, 5}}),
+                                  config.where("deadline"), left.error().what, left.error().hint);
+  return *zone;
+}
+
+bool is_known_at_start(const StepSpec& spec, const Config& config,
+                       const std::set<std::string>& options) {
+  const std::optional<std::string> text = as_simple(*spec.find("deadline"));
+  const ExpressionPtr& compiled = config.expression("deadline");
+  if (!text || !compiled || compiled->reads_body() || text->find("{{") != kNone) return false;
+  const auto is_first = [&options](std::string_view read) {
+    const std::string_view name = read.substr(0, read.find_first_of("[}:+ "));
+    return is_among(name, {"exchangeProperty.SagaInput", "exchangeProperty.SagaInputHeaders"}) ||
+           (name.starts_with("header.") && options.contains(std::string(name.substr(7))));
+  };
+  for (const char* const place : {"header", "variable", "exchange"})
+    for (size_t at = text->find(place); at != kNone; at = text->find(place, at + 1))
+      if (!is_first(std::string_view(*text).substr(at))) return false;
+  return true;
+}
+
+}  // namespace drom::saga
