@@ -1,11 +1,12 @@
 # How a user's program links the client libraries. Read by this build and by the installed package.
 
-# drom_link_clients(LIBRARY TRAMPOLINES CLIENT...): programs that link the target LIBRARY load the clients on first
-# use, through the target TRAMPOLINES. A client is a target or a path.
-# The trampolines are weak and stand where the shared clients would stand on the linker's command line, so a copy
-# that the program brings wins as it would against those. The shared clients follow for the program's own calls of
-# other functions, and the linker drops them if there are none.
-function(drom_link_clients library trampolines)
+# drom_link_clients(LIBRARY TRAMPOLINES WANTED CLIENT...): programs that link the target LIBRARY load the clients on
+# first use, through the target TRAMPOLINES. WANTED is their file of linker options. A client is a target or a path.
+# A copy that the program brings must win, wherever it is named:
+# - WANTED asks for each function from the start, so a static copy gives all of them, and not only the program's.
+# - A shared copy stays linked although the trampolines define its functions, and they find it at run time.
+# - The trampolines come last, and behind them the system's clients, for the program's own calls of other functions.
+function(drom_link_clients library trampolines wanted)
   set(droppable)
   foreach(client ${ARGN})
     set(path ${client})
@@ -28,9 +29,15 @@ function(drom_link_clients library trampolines)
       target_link_libraries(${library} INTERFACE ${client})
     endif()
   endforeach()
-  target_link_libraries(${library} INTERFACE ${trampolines})
+  # CMake orders libraries by their distance from the program.
+  set(outer ${library})
+  foreach(distance RANGE 15)
+    add_library(drom_last_${distance} INTERFACE IMPORTED)
+    target_link_libraries(${outer} INTERFACE drom_last_${distance})
+    set(outer drom_last_${distance})
+  endforeach()
+  target_link_libraries(${outer} INTERFACE ${trampolines})
   # One item, because --as-needed must not reach the program's other libraries.
   target_link_libraries(${trampolines} INTERFACE -Wl,--push-state,--as-needed,${droppable}--pop-state)
-  # The trampolines call this function, and GNU ld does not search an earlier archive again.
-  target_link_options(${library} INTERFACE -Wl,--undefined=drom_load_or_exit)
+  target_link_options(${library} INTERFACE "-Wl,--no-as-needed,@${wanted}")
 endfunction()

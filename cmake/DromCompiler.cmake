@@ -65,8 +65,6 @@ endfunction()
 if(DROM_CONNECTORS STREQUAL "shared" OR (DROM_TESTS AND NOT DROM_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Debug))
   set(DROM_SHARED_FORM ON)
 endif()
-# CMake would compile programs with -fPIE and libraries with -fPIC, but they share the precompiled headers.
-if(DROM_SHARED_FORM OR CMAKE_POSITION_INDEPENDENT_CODE)
-  set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
-  add_compile_options(-fPIC -fno-semantic-interposition)
-endif()
+# The library can go into a shared one. CMake would compile programs with -fPIE, but they share the precompiled headers.
+set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
+add_compile_options(-fPIC -fno-semantic-interposition)

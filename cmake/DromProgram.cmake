@@ -15,8 +15,9 @@ function(drom_trampolines target callers)
   list(TRANSFORM callers REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE archives)
   set(source ${PROJECT_BINARY_DIR}/generated/${target}.cpp)
   set(script ${PROJECT_SOURCE_DIR}/cmake/write_lazy_libraries.cmake)
-  add_custom_command(OUTPUT ${source}
-    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${source} "-DCALLERS=${archives}" "-DLIBRARIES=${ARGN}"
+  set(wanted ${PROJECT_BINARY_DIR}/generated/${target}.args)
+  add_custom_command(OUTPUT ${source} BYPRODUCTS ${wanted}
+    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${source} -DWANTED=${wanted} "-DCALLERS=${archives}" "-DLIBRARIES=${ARGN}"
       -DNM=${CMAKE_NM} -DOBJDUMP=${CMAKE_OBJDUMP} -P ${script}
     DEPENDS ${callers} ${script} ${PROJECT_SOURCE_DIR}/cmake/lazy_libraries.cpp.in VERBATIM)
   add_library(${target} STATIC ${source})
@@ -34,7 +35,7 @@ function(drom_clients)
   if(PROJECT_IS_TOP_LEVEL OR DROM_TESTS)
     return()
   elseif(DROM_LAZY)
-    drom_link_clients(drom drom_trampolines ${clients})
+    drom_link_clients(drom drom_trampolines ${PROJECT_BINARY_DIR}/generated/drom_trampolines.args ${clients})
   else()
     target_link_libraries(drom INTERFACE ${clients})
   endif()

@@ -1,5 +1,6 @@
 # Script: writes OUTPUT from lazy_libraries.cpp.in for the functions that the object files or archives
-# CALLERS use of LIBRARIES, a list of part=path. NM and OBJDUMP are the tools.
+# CALLERS use of LIBRARIES, a list of part=path. NM and OBJDUMP are the tools. WANTED gets the linker's
+# options that ask for all these functions.
 cmake_minimum_required(VERSION 3.25)
 
 function(output_of variable)
@@ -50,6 +51,7 @@ foreach(path ${paths})
   set(count 0)
   set(functions)
   set(code)
+  set(options)
   foreach(export ${exports})
     string(REGEX MATCH "^([^ @]+)(@@([^ ]+))? (.)" export ${export})
     if(NOT uses_${CMAKE_MATCH_1})
@@ -64,6 +66,7 @@ foreach(path ${paths})
     endif()
     string(APPEND functions "    {\"${CMAKE_MATCH_1}\", \"${CMAKE_MATCH_3}\"},\n")
     string(APPEND code "trampoline ${CMAKE_MATCH_1}, ${index}, drom_addresses_${index}+8*${count}\n")
+    string(APPEND options "--undefined=${CMAKE_MATCH_1}\n")
     math(EXPR count "${count} + 1")
   endforeach()
   if(count)
@@ -76,10 +79,12 @@ foreach(path ${paths})
       "    kParts${index}, kFunctions${index}, drom_addresses_${index}, &drom_probe_${index}};\n}\n\n")
     string(APPEND entries "      &drom_library_${index},\n")
     string(APPEND trampolines "${code}probe ${first}, ${index}\n")
+    string(APPEND wanted ${options})
     math(EXPR index "${index} + 1")
   endif()
 endforeach()
 
+file(WRITE ${WANTED} "--undefined=drom_load_or_exit\n${wanted}")
 if(index)
   configure_file(${CMAKE_CURRENT_LIST_DIR}/lazy_libraries.cpp.in ${OUTPUT} @ONLY)
 else()

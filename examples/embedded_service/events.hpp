@@ -1,8 +1,8 @@
-// The messages of the service, as structs that Boost.JSON reads and writes.
+// The messages of the service, as structs whose fields Boost.Describe lists.
 #pragma once
 
-#include <boost/describe/class.hpp>
-#include <boost/json.hpp>
+#include <boost/describe.hpp>
+#include <boost/mp11/algorithm.hpp>
 #include <drom/drom.hpp>
 
 namespace shop {
@@ -27,13 +27,24 @@ BOOST_DESCRIBE_STRUCT(OrderShipped, (), (id, carrier))
 
 }  // namespace shop
 
+// A field that the reader does not know is skipped, and a std::optional that the writer did not know is empty.
 template <class T>
-  requires boost::json::is_described_class<T>::value
+  requires boost::describe::has_describe_members<T>::value
 struct drom::ValueConverter<T> {
-  static std::string to_json(const T& value) {
-    return boost::json::serialize(boost::json::value_from(value));
+  using Members = boost::describe::describe_members<T, boost::describe::mod_public>;
+  static Value to_value(const T& value) {
+    Object out;
+    boost::mp11::mp_for_each<Members>(
+        [&](auto one) { out.set(one.name, Value::of(value.*one.pointer)); });
+    return out;
   }
-  static T from_json(std::string_view text) {
-    return boost::json::value_to<T>(boost::json::parse(text));
+  static T from_value(const Value& value) {
+    const Value fields = value.get<Object>();
+    T out{};
+    boost::mp11::mp_for_each<Members>([&](auto one) {
+      auto& member = out.*one.pointer;
+      member = fields.field<std::remove_reference_t<decltype(member)>>(one.name);
+    });
+    return out;
   }
 };

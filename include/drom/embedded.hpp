@@ -32,14 +32,27 @@ struct EmbeddedOptions {
 
 class Embedded {
  public:
-  // An Exchange, a Message, or a body that Value::of() takes.
+  // An Exchange, a Message, or a body that Value::of() takes. An event brings its type and key.
   // NOLINTBEGIN(google-explicit-constructor)
   struct Input {
     Input(Exchange whole) : exchange(std::move(whole)) {}
     Input(Message message) : exchange(std::move(message)) {}
     template <class T>
-    Input(const T& body) : exchange(Message{Value::of(body), {}}) {}
+    Input(const T& body) {
+      try {
+        exchange.message.body = Value::of(body);
+        if constexpr (cpp_detail::IsEvent<T>)
+          mark_event(cpp_detail::event_type<T>(), cpp_detail::event_key(body));
+      } catch (...) {
+        refuse();
+      }
+    }
     Exchange exchange;
+    std::optional<Error> refusal;  // of the conversion; the send ends with it
+
+   private:
+    void mark_event(const std::string& type, const Value& key);
+    void refuse();
   };
   // NOLINTEND(google-explicit-constructor)
 

@@ -1,5 +1,7 @@
 #include "drom/embedded.hpp"
 
+#include <unistd.h>
+
 #include <csignal>
 #include <thread>
 
@@ -58,6 +60,11 @@ std::thread thread_without_signals(std::function<void()> work) {
   return std::thread(std::move(work));
 }
 
+Error forked_error() {
+  return {ErrorKind::bug, "the engine was started before fork(), and does not run in the child",
+          "call start() after fork(), or make a new engine in the child"};
+}
+
 }  // namespace
 
 class Embedded::Impl {
@@ -70,8 +77,13 @@ class Embedded::Impl {
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
 
+  // True in a child of the process that has started it, where its threads do not exist.
+  bool is_forked() const { return process_ != 0 && process_ != ::getpid(); }
+
   Result<void> start(milliseconds timeout) {
+    if (is_forked()) return forked_error();
     std::unique_lock lock(mutex_);
+    process_ = ::getpid();
     if (!thread_.joinable() && !stopping_) thread_ = thread_without_signals([this] { live(); });
     const bool in_time =
         changed_.wait_for(lock, std::min<milliseconds>(timeout, std::chrono::years(1)),
@@ -87,16 +99,18 @@ class Embedded::Impl {
   }
 
   Result<void> stop() {
+    if (is_forked()) return forked_error();
     std::unique_lock lock(mutex_);
     sends.enter(thread_.joinable() ? EmbeddedSends::Phase::draining : EmbeddedSends::Phase::closed);
     if (!thread_.joinable()) ended_.emplace();
     if (!std::exchange(stopping_, true) && !ended_) app.engine().request_stop();
-    if (thread_role() != ThreadRole::foreign) return {};
+    if (thread_role() == ThreadRole::event_loop || thread_owner() == this) return {};
     changed_.wait(lock, [this] { return ended_.has_value(); });
     return *ended_;
   }
 
   bool running() const {
+    if (is_forked()) return false;
     const std::lock_guard lock(mutex_);
     return started_ && !stopping_ && !ended_;
   }
@@ -108,6 +122,7 @@ class Embedded::Impl {
   void live() {
     pthread_setname_np(pthread_self(), "drom");
     thread_role() = ThreadRole::event_loop;
+    thread_owner() = this;
     Result<void> ended;
     try {
       ended = serve();
@@ -138,6 +153,7 @@ class Embedded::Impl {
     });
   }
 
+  std::atomic<pid_t> process_ = 0;
   mutable std::mutex mutex_;  // guards the following
   std::condition_variable changed_;
   std::thread thread_;
@@ -146,7 +162,22 @@ class Embedded::Impl {
 };
 
 Embedded::Embedded(const EmbeddedOptions& options) : impl_(std::make_unique<Impl>(options)) {}
-Embedded::~Embedded() { static_cast<void>(stop()); }  // the log has its error
+Embedded::~Embedded() {
+  static_cast<void>(stop());  // the log has its error
+  // Its connections are the parent's, and a thread that is gone can hold its locks.
+  if (impl_->is_forked()) std::ignore = impl_.release();
+}
+
+void Embedded::Input::refuse() {
+  refusal = caught_error("its conversion threw");
+  if (refusal->kind == ErrorKind::bug) refusal->kind = ErrorKind::data;
+}
+
+void Embedded::Input::mark_event(const std::string& type, const Value& key) {
+  exchange.key = key.to_text();
+  exchange.message.headers.set("eventType", type);
+  exchange.properties.set(cpp_detail::IntoEvent::kSent, List{type, exchange.message.body});
+}
 
 App& Embedded::app() { return impl_->app; }
 Result<void> Embedded::start(milliseconds timeout) { return impl_->start(timeout); }
@@ -154,7 +185,11 @@ Result<void> Embedded::stop() { return impl_->stop(); }
 bool Embedded::running() const { return impl_->running(); }
 
 void Embedded::send(std::string uri, Input input, Done done) {
-  impl_->sends.add(std::move(uri), std::move(input.exchange), std::move(done));
+  if (impl_->is_forked()) input.refusal = forked_error();
+  if (!input.refusal)
+    return impl_->sends.add(std::move(uri), std::move(input.exchange), std::move(done));
+  input.exchange.fail(std::move(*input.refusal));
+  impl_->sends.answer(done, std::move(input.exchange));
 }
 
 std::future<Exchange> Embedded::send(std::string uri, Input input) {

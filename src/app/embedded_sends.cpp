@@ -75,8 +75,13 @@ void EmbeddedSends::arrive(At send) {
   BackgroundWork& background = BackgroundWork::of(engine_.context());
   ++background.exchanges;
   if (!send->line.second.empty())
-    if (const auto [line, is_first] = behind_.try_emplace(send->line); !is_first)
+    if (const auto [line, is_first] = behind_.try_emplace(send->line); !is_first) {
+      if (send->of_route && !std::exchange(warned_of_line_, true))
+        engine_.log().warn("send",
+                           "a send from a route waits behind one with the same URI and key; if "
+                           "that one awaits it, neither ends (give it another Exchange::key)");
       return line->second.push_back(send);
+    }
   background.tasks.spawn("send", work_off(send));
 }
 

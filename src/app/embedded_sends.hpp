@@ -19,6 +19,7 @@ class EmbeddedSends {
   // Never goes back. Sends that were accepted before are posted to the event loop already.
   void enter(Phase phase);
   void add(std::string uri, Exchange exchange, Embedded::Done done);
+  void answer(const Embedded::Done& done, Exchange ended);
   // Fails all that have no answer. For the engine's thread, after its loop has ended.
   void close();
 
@@ -35,12 +36,12 @@ class EmbeddedSends {
   void arrive(At send);
   async<> work_off(At first);
   void end(At send, Exchange ended);
-  void answer(const Embedded::Done& done, Exchange ended);
 
   Engine& engine_;
   size_t most_;
   std::map<LineName, std::deque<At>> behind_;  // a running send; event loop thread only
-  std::mutex mutex_;                           // guards the following
+  bool warned_of_line_ = false;
+  std::mutex mutex_;  // guards the following
   Phase phase_ = Phase::unstarted;
   std::list<Send> sends_;
 };

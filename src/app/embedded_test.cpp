@@ -1,14 +1,24 @@
 // An engine beside the threads, signals and event loops of a program.
 #include "drom/embedded.hpp"
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/use_future.hpp>
 #include <csignal>
 #include <latch>
+#include <set>
 #include <thread>
 
 #include "app/program_fixture.hpp"
+
+struct Unwritable {};
+template <>
+struct drom::ValueConverter<Unwritable> {
+  static Result<Value> to_value(Unwritable) { return Error(ErrorKind::data, "it is empty"); }
+};
 
 namespace drom::testing {
 namespace {
@@ -174,6 +184,64 @@ TEST_F(Embedding, OutlivesTheContextOfACallerAndALoggerThatThrows) {
   }
   go.count_down();
   EXPECT_TRUE(other.stop().ok());
+}
+
+TEST_F(Embedding, ASentEventKeepsItsTypeAndKeyUntilItsBodyIsReplaced) {
+  Routes& routes = make().bean("db", "drom.sqlite", {{"file", ":memory:"}});
+  routes.from("direct:other").set_body(constant("text")).to("outbox:e");
+  engine->start().value();
+  ask("outbox:e", Paid{7});
+  ask("direct:other", Paid{8});
+  EXPECT_EQ(ask("sql:SELECT key, type FROM outbox_e ORDER BY id"),
+            R"([{"key":"7","type":"paid"},{"key":"8","type":null}])");
+  EXPECT_EQ(ask("outbox:e", Unwritable{}), "data: it is empty");
+}
+
+TEST_F(Embedding, AWorkerThatStopsAnotherEngineWaitsForIt) {
+  std::atomic<bool> finished = false;
+  Embedded other({.log_level = LogLevel::off});
+  other.app().routes().from("direct:slow").delay(50ms).process([&](Exchange&) { finished = true; });
+  make().from("direct:stop").process(blocking([&](int) {
+    other.stop().value();
+    return finished.load();
+  }));
+  other.start().value();
+  engine->start().value();
+  other.send("direct:slow", 0, {});
+  EXPECT_EQ(ask("direct:stop"), "true");
+}
+
+// What a child of this process returns.
+std::string in_child(const std::function<std::string()>& work) {
+  std::array<int, 2> ends{};
+  EXPECT_EQ(::pipe(ends.data()), 0);
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::alarm(60);
+    const std::string text = work();
+    ::_exit(::write(ends[1], text.data(), text.size()) < 0 ? 1 : 0);
+  }
+  ::close(ends[1]);
+  std::string out(500, ' ');
+  out.resize(static_cast<size_t>(std::max<ssize_t>(::read(ends[0], out.data(), out.size()), 0)));
+  ::close(ends[0]);
+  ::waitpid(child, nullptr, 0);
+  return out;
+}
+
+TEST_F(Embedding, StartsInTheChildrenOfAForkUnlessItHasStartedBefore) {
+  make().from("direct:id").delay(1ms).set_body(simple("${uuid}"));
+  const auto serve = [this] { return engine->start() ? ask("direct:id") : "refused"; };
+  const std::string one = in_child(serve), two = in_child(serve), own = serve();
+  ASSERT_EQ(one.size(), own.size()) << one;
+  EXPECT_EQ((std::set{one.substr(0, 8), two.substr(0, 8), own.substr(0, 8)}).size(), 3U);
+  EXPECT_EQ(in_child([&] {
+              const std::string said = serve() + ", " + ask("direct:id");
+              engine.reset();
+              return said;
+            }),
+            "refused, bug: the engine was started before fork(), and does not run in the child");
+  EXPECT_EQ(ask("direct:id").size(), own.size());
 }
 
 TEST_F(Embedding, AFailedStartSaysWhy) {

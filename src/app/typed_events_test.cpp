@@ -18,6 +18,22 @@ struct drom::ValueConverter<WrittenJson> {
   static WrittenJson from_json(std::string_view text) { return {drom::to_json(*parse_json(text))}; }
 };
 
+struct Sealed {
+  static constexpr auto kEventType = "sealed";
+  std::vector<drom::Bytes> seals;
+};
+template <>
+struct drom::ValueConverter<Sealed> {
+  static Value to_value(const Sealed& event) {
+    Object out;
+    out.set("seals", Value::of(event.seals));
+    return out;
+  }
+  static Sealed from_value(const Value& value) {
+    return {value.field<std::vector<Bytes>>("seals")};
+  }
+};
+
 namespace drom::testing {
 namespace {
 
@@ -38,6 +54,44 @@ class TypedEvents : public ProgramFixture {
   std::string file = folder.path() + "/db";
   std::vector<int> seen;
 };
+
+TEST_F(TypedEvents, BytesAreTheSameBeforeAndBehindTheOutbox) {
+  Sealed sent;
+  for (const std::string& text : {std::string("\0\xff\x10", 3), std::string(), std::string("abcd"),
+                                  std::string("a text"), std::string("YQ==")})
+    sent.seals.insert(sent.seals.end(), {Bytes(text), Bytes::received(Bytes(text))});
+  const auto compare = [&](const Sealed& event) { seen.push_back(event.seals == sent.seals); };
+  from("seal")
+      .set_body([&](const Exchange&) { return sent; })
+      .process(compare)
+      .publish("outbox:e", [](Sealed event) { return event; });
+  app.routes().from("outbox:e").handle("inbox", compare);
+  send("seal", 0);
+  let_time_pass();
+  EXPECT_EQ(seen, (std::vector{1, 1}));
+  EXPECT_EQ(Value("abcd").get<Bytes>().view(), "abcd");
+}
+
+TEST_F(TypedEvents, TheStepsOfAHandlerBindTheFieldsAndKeepTheText) {
+  from("order").publish("outbox:e", [](int id) { return Paid{id}; });
+  app.routes()
+      .from("outbox:e")
+      .handle(
+          "inbox", [](const Paid&) {},
+          [&](Steps& then) {
+            then.process([&](const std::string& text) { EXPECT_EQ(text, R"({"id":4})"); });
+            then.to("sql:INSERT INTO t VALUES (:#id)");
+          });
+  send("order", 4);
+  let_time_pass();
+  EXPECT_EQ(send("sql:SELECT id FROM t"), R"([{"id":4}])");
+}
+
+TEST_F(TypedEvents, AnEventThatIsNoJsonIsNotPublished) {
+  from("order").publish("outbox:e", [](int) { return WrittenJson{"{nan"}; });
+  EXPECT_EQ(send("order", 1).substr(0, 5), "data:");
+  EXPECT_EQ(send("sql:SELECT id FROM outbox_e"), "[]");
+}
 
 async<Result<std::optional<Paid>>> pay_if_odd(int id) {
   if (id < 0) co_return declined();

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/base64.hpp"
 #include "base/thrown.hpp"
 #include "drom/base/json.hpp"
 
@@ -35,7 +36,44 @@ void drop_exponents(Value& value) {
     if (const std::optional<double> real = value.to_double()) value = *real;
 }
 
+const Value*& converted_value() {
+  thread_local const Value* whole = nullptr;
+  return whole;
+}
+
+std::optional<std::string> exact_base64(std::string_view text) {
+  std::optional<std::string> out = decode_base64(text);
+  return out && encode_base64(*out) == text ? out : std::nullopt;
+}
+
+bool is_unclear(const Value& value) {
+  return value.is_bytes() && value.is_readable() && exact_base64(value.letters());
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the program's type
+void clear_bytes_inside(Value& value) {
+  // NOLINTNEXTLINE(misc-no-recursion)
+  const auto clear = [](Value& part) {
+    if (is_unclear(part)) part = Bytes(std::string(part.raw()));
+    clear_bytes_inside(part);
+  };
+  if (value.is_list())
+    for (Value& item : value.list()) clear(item);
+  if (value.is_object())
+    for (auto& [name, member] : value.object()) clear(member);
+}
+
 }  // namespace
+
+InConverter::InConverter(const Value& whole) : outer_(converted_value()) {
+  if (!outer_) converted_value() = &whole;
+}
+InConverter::~InConverter() { converted_value() = outer_; }
+
+Value with_clear_bytes(Value whole) {
+  clear_bytes_inside(whole);
+  return whole;
+}
 
 // The content can be a secret, so only the kind is named.
 void raise_mismatch(const Value& found, std::string_view wanted) {
@@ -129,7 +167,11 @@ void read_into(const Value& value, Decimal& out) {
 }
 
 void read_into(const Value& value, Bytes& out) {
-  out = value.is_bytes() ? *value.as_bytes() : Bytes(std::string(bytes_of(value)));
+  const Value* const whole = converted_value();
+  std::optional<std::string> decoded;
+  if (whole && value.is_text() && value != *whole) decoded = exact_base64(value.raw());
+  out =
+      value.is_bytes() ? *value.as_bytes() : Bytes(decoded.value_or(std::string(bytes_of(value))));
 }
 
 void read_into(const Value& value, WallTime& out) {

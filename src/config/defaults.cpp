@@ -24,6 +24,8 @@ constexpr LaterDefault kMaskedTokens{
     {0, 5}, "true", "A token in the path of a URL is masked in metrics and traces."};
 constexpr LaterDefault kCamelDuration{
     {0, 5}, "true", "The properties `camel.main.durationMax*` end the run."};
+constexpr LaterDefault kProvedEvents{
+    {0, 5}, "true", "A proof fails if none of its events reaches its end without a fault."};
 
 }  // namespace
 
@@ -53,7 +55,8 @@ const ConfigSpec& project_spec() {
         {.name = "drom.extendedBatches", .fallback = "false", .later = &kExtendedBatches},
         {.name = "drom.unknownErrors", .fallback = "rejected", .later = &kTransientErrors},
         {.name = "drom.maskUrlTokens", .fallback = "false", .later = &kMaskedTokens},
-        {.name = "drom.obeyCamelDuration", .fallback = "false", .later = &kCamelDuration}};
+        {.name = "drom.obeyCamelDuration", .fallback = "false", .later = &kCamelDuration},
+        {.name = "drom.proofNeedsEvents", .fallback = "false", .later = &kProvedEvents}};
     return spec;
   }();
   return kSpec;

@@ -51,6 +51,7 @@ class Engine::Impl : public EngineShard {
 
   async<Result<void>> start();
   async<> stop();
+  void follow_fork();
   void log_start();
   async<> wait_for_stop(std::function<bool()> end_early);
   async<Exchange> send(std::string uri, Exchange exchange);
@@ -67,6 +68,7 @@ class Engine::Impl : public EngineShard {
 
   ShardSet shards{*this};
   ContextSpec spec;
+  pid_t process = ::getpid();
   std::optional<Error> fatal;
   RunLimits limits;
   std::optional<RunEnd> run_end;  // while a run with limits serves
@@ -111,10 +113,22 @@ class Engine::Impl::Driving {
   Impl& engine_;
 };
 
+// The children of one parent must share neither the descriptors of the event loop nor random numbers.
+void Engine::Impl::follow_fork() {
+  if (const pid_t now = ::getpid(); std::exchange(process, now) == now) return;
+  io.notify_fork(asio::execution_context::fork_child);
+  if (options.seed == 0) rng = Rng(entropy_seed());
+  if (!built) return env.rename(instance_name(options, rng));
+  log->warn("drom",
+            "the routes were built before fork(), so all children that start them use the same "
+            "names and ids (call build() in the child)");
+}
+
 async<Result<void>> Engine::Impl::start() {
   DROM_ASSERT(built);
   if (started) co_return Result<void>();
   started = true;
+  follow_fork();
   if (std::ranges::count(options.stub_schemes, "*") > 0) {
     if (const std::string list = context->endpoints().real_schemes(); !list.empty())
       log->warn("drom", "--stub '*' replaces only what this build lacks; these are real: " + list +
@@ -280,6 +294,7 @@ void Engine::add(ContextSpec more) {
 
 bool Engine::build() {
   DROM_ASSERT(!impl_->built);
+  impl_->follow_fork();
   impl_->built = true;
   Diagnostics earlier = impl_->diagnostics;
   impl_->shards.begin();
@@ -436,7 +451,7 @@ Result<void> Engine::Impl::serve(const Moments& moments) {
 }
 
 int Engine::run(const std::function<bool()>& end_early) {
-  const KeptSignals of_program;
+  const KeptSignal interrupt(SIGINT), terminate(SIGTERM);
   // Installed before serving starts, since a stop signal can follow immediately. A second signal
   // ends the process at once, by the default action.
   asio::signal_set signals(impl_->io, SIGINT, SIGTERM);

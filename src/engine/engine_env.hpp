@@ -30,6 +30,7 @@ class EngineEnv final : public EvalEnv, public SharedVariables {
     return resolved_property(properties_, key);
   }
   std::string_view instance() const override { return instance_; }
+  void rename(std::string instance) { instance_ = std::move(instance); }
   Properties* shared_variables() const override { return &values; }
   std::string_view route_group(std::string_view route) const override {
     const Value* const group = route_groups.find(route);

@@ -4,6 +4,7 @@
 
 #include <thread>
 
+#include "config/defaults.hpp"
 #include "config/guesses.hpp"
 #include "drom/app.hpp"
 #include "drom/rt/manual_clock.hpp"
@@ -75,7 +76,9 @@ class Life final : private Observer {
       for (std::string& guess :
            Guesses::of(engine().context().env()).warnings(engine().diagnostics()))
         world_.record({.kind = Event::Kind::logged, .body = std::move(guess)});
-    world_.record({.kind = Event::Kind::end, .flag = rests});
+    const bool needs =
+        project_option(engine().context().properties(), "drom.proofNeedsEvents") == "true";
+    world_.record({.kind = Event::Kind::end, .number = needs ? 1 : 0, .flag = rests});
   }
 
  private:

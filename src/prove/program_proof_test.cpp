@@ -52,6 +52,26 @@ TEST(ProgramProof, PassesAHandlerBehindAnInbox) {
   EXPECT_TRUE(proof.ok() && says(proof, " kills")) << proof.report;
 }
 
+TEST(ProgramProof, WarnsIfNoEventEndsAndFailsWithTheLaterDefaults) {
+  for (const std::string kind : {"dies", "passes by", "is handled"}) {
+    const auto setup = [&kind](App& app) {
+      app.routes().bean("db", "drom.sqlite", {{"file", "db"}});
+      app.routes().bean("inbox", "drom.sqlIdempotentRepository");
+      app.routes().from("direct:a").route_id("a").publish("outbox:e", [](int) { return Paid{1}; });
+      Route& relay = app.routes().from("outbox:e");
+      if (kind == "passes by") return void(relay.handle("inbox", [](const Placed&) {}));
+      relay.handle("inbox",
+                   [&kind](const Paid&) { return kind == "dies" ? declined() : Result<void>(); });
+    };
+    for (const std::string level : {"0.4", "0.5"}) {
+      const ProofResult proof = prove_routes(
+          setup, {"--route", "a", "--body", "1", "--only", "none", "-Ddrom.defaults=" + level});
+      EXPECT_EQ(says(proof, "no event reaches its end"), kind != "is handled") << proof.report;
+      EXPECT_EQ(says(proof, "????"), kind != "is handled" && level == "0.5") << proof.report;
+    }
+  }
+}
+
 TEST(ProgramProof, TakesSeveralStubsInOneOption) {
   const auto setup = [](App& app) { app.routes().from("direct:a").to("one:a").to("two:a"); };
   EXPECT_EQ(prove_routes(setup, {"--body", "a", "--stub", "one"}).exit_code, 78);

@@ -45,6 +45,11 @@ class Campaign {
           "comparing effects: without a fault, nothing is stored or sent that could differ");
     warn_of_actions();
     warn_of_errors();
+    if (const std::string why = why_no_event_ends(); !why.empty()) {
+      const std::string text = "no event reaches its end without a fault: " + why;
+      if (reference.events.back().number == 1) return void(proof.trouble = text);
+      proof.warnings.push_back(text);
+    }
     size_t skipped = 0;
     std::vector<Fault> faults = faults_of(reference, skipped);
     if (!reference.bodies.empty() && std::ranges::none_of(scenario_.steps, &TestStep::sends)) {
@@ -104,15 +109,41 @@ class Campaign {
     }
   }
 
+  bool means_errors() const {
+    return scenario_.expects || std::ranges::any_of(scenario_.mocks, [](const MockScript& mock) {
+             return mock.fail_next > 0 || mock.status >= 300;
+           });
+  }
+
+  // Empty if one does, or if there are none. Otherwise the faults would have nothing to break.
+  std::string why_no_event_ends() const {
+    if (means_errors()) return {};
+    const Event* dead = nullptr;
+    bool consumed = false;
+    for (const Event& event : reference.events) {
+      if (event.kind != Event::Kind::consumed) continue;
+      if (event.flag) dead = &event;
+      consumed = consumed || !event.flag;
+    }
+    if (dead && !consumed) return dead->what;
+    bool passed_by = false;
+    for (const auto& [place, reached] : proof.steps) {
+      if (!place.is_inbox || !scenario_.setup) continue;
+      if (reached) return {};
+      passed_by =
+          passed_by || std::ranges::any_of(proof.steps, [&route = place.route](const auto& step) {
+            return step.second && step.first.route == route;
+          });
+    }
+    return passed_by ? "each passes all handlers by; check its eventType" : "";
+  }
+
   // The reference is right only if the test means them.
   void warn_of_errors() {
     for (const Event& event : reference.events)
       if (event.kind == Event::Kind::logged && !event.body.empty())
         add_once(proof.warnings, std::string(trimmed(event.body.substr(event.body.find('[')))));
-    const auto fails = [](const MockScript& mock) {
-      return mock.fail_next > 0 || mock.status >= 300;
-    };
-    if (scenario_.expects || std::ranges::any_of(scenario_.mocks, fails)) return;
+    if (means_errors()) return;
     for (const Event& event : reference.events)
       if (event.kind == Event::Kind::logged && event.flag)
         return proof.warnings.push_back("the routes log an error without a fault: " + event.what);

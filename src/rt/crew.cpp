@@ -35,7 +35,8 @@ size_t cores_of_cgroups() {
 }
 
 // Handlers that are no coroutine, such as those of HTTP sessions, can throw out of run().
-void run_shard(boost::asio::io_context& io, size_t index) {
+void run_shard(boost::asio::io_context& io, size_t index, const void* owner) {
+  thread_owner() = owner;
   const std::string name = "drom-shard-" + std::to_string(index);
   ::pthread_setname_np(::pthread_self(), name.c_str());
   thread_role() = ThreadRole::event_loop;
@@ -82,7 +83,7 @@ void Crew::start() {
   for (size_t i = 1; i < loops_.size(); ++i) {
     if (loops_[i] == loops_[0]) continue;
     loops_[i]->restart();
-    threads_.emplace_back(run_shard, std::ref(*loops_[i]), i);
+    threads_.emplace_back(run_shard, std::ref(*loops_[i]), i, thread_owner());
   }
 }
 

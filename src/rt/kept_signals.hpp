@@ -1,25 +1,34 @@
-// Gives SIGINT and SIGTERM their earlier handlers back when it ends.
+// Gives signals their earlier handlers back.
 #pragma once
 
 #include <csignal>
 
 namespace drom {
 
-class KeptSignals {
+// When it ends.
+class KeptSignal {
  public:
-  KeptSignals() {
-    ::sigaction(SIGINT, nullptr, &interrupt_);
-    ::sigaction(SIGTERM, nullptr, &terminate_);
-  }
-  ~KeptSignals() {
-    ::sigaction(SIGINT, &interrupt_, nullptr);
-    ::sigaction(SIGTERM, &terminate_, nullptr);
-  }
-  KeptSignals(const KeptSignals&) = delete;
-  KeptSignals& operator=(const KeptSignals&) = delete;
+  explicit KeptSignal(int number) : number_(number) { ::sigaction(number, nullptr, &before_); }
+  ~KeptSignal() { ::sigaction(number_, &before_, nullptr); }
+  KeptSignal(const KeptSignal&) = delete;
+  KeptSignal& operator=(const KeptSignal&) = delete;
 
  private:
-  struct sigaction interrupt_ = {}, terminate_ = {};
+  int number_;
+  struct sigaction before_ = {};
 };
+
+// For the start of a library that ignores SIGPIPE in the whole process. That stays only where the
+// library's threads would otherwise die of the signal.
+template <class Start>
+auto keeping_sigpipe(Start start) {
+  sigset_t blocked;
+  struct sigaction handling = {};
+  ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
+  ::sigaction(SIGPIPE, nullptr, &handling);
+  if (handling.sa_handler == SIG_DFL && !sigismember(&blocked, SIGPIPE)) return start();
+  const KeptSignal kept(SIGPIPE);
+  return start();
+}
 
 }  // namespace drom

@@ -24,7 +24,8 @@ class WorkerPool final : public boost::asio::execution_context::service {
     const auto give_back = [this](Lane* lane) { idle_.push_back(lane); };
     const std::unique_ptr<Lane, decltype(give_back)> lane(idle_.back(), give_back);
     idle_.pop_back();
-    const auto job = [&work] {
+    const auto job = [&work, owner = thread_owner()] {
+      thread_owner() = owner;
       thread_role() = ThreadRole::worker;
       work();
     };
@@ -63,6 +64,11 @@ async<> run_on_worker(const std::function<void()>& work) {
     Error(ErrorKind::bug, "off_loop() is only for the coroutines of a route").raise();
   WorkerPool& pool = boost::asio::use_service<WorkerPool>(executor.target<Executor>()->context());
   co_await pool.run(work);
+}
+
+const void*& thread_owner() {
+  thread_local const void* owner = nullptr;
+  return owner;
 }
 
 ThreadRole& thread_role() {

@@ -14,5 +14,7 @@ async<> run_on_worker(const std::function<void()>& work);
 enum class ThreadRole : uint8_t { foreign, event_loop, worker };
 // Of the calling thread. The threads that the engine starts set theirs.
 ThreadRole& thread_role();
+// Tells the threads of one embedded engine from those of another; null for all other threads.
+const void*& thread_owner();
 
 }  // namespace drom

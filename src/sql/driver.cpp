@@ -63,6 +63,24 @@ async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Comm
   co_return rows;
 }
 
+async<Result<void>> DriverTransaction::lend(Borrower work) {
+  const std::vector<Command> nothing(1, Command{"SELECT 1", {}});
+  const Result<std::vector<Rows>> begun = co_await execute_all(nothing);
+  if (!begun) co_return begun.error();
+  const Gate::Permit call = co_await calls_->acquire();
+  if (failed_) co_return *failed_;
+  Result<void> done = co_await send_borrower(work);
+  if (done) co_return done;
+  failed_ = done.error();
+  failed_->command = kEarlierCall;
+  co_await send_rollback();
+  co_return done;
+}
+
+async<Result<void>> DriverTransaction::send_borrower(const Borrower& /*work*/) {
+  co_return Error(ErrorKind::bug, "this data source lends no connection");
+}
+
 async<Result<void>> DriverTransaction::commit() {
   const Gate::Permit call = co_await calls_->acquire();
   finished_ = true;

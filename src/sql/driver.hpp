@@ -47,6 +47,9 @@ class DriverTransaction : public Transaction {
   async<Result<std::vector<Rows>>> execute_all(std::vector<Command> commands) final {
     return execute_for(std::move(commands), nullptr);
   }
+  // Calls `work` with the client library's handle, on another thread. For SQLite and PostgreSQL.
+  using Borrower = std::function<Result<void>(void* connection)>;
+  async<Result<void>> lend(Borrower work);
   async<Result<void>> commit() final;
   async<> rollback() final;
 
@@ -66,6 +69,8 @@ class DriverTransaction : public Transaction {
   virtual async<Result<void>> send_commit() = 0;
   virtual async<> send_rollback() = 0;
   virtual async<Result<void>> send_commit_with(Last last);
+  // After a send().
+  virtual async<Result<void>> send_borrower(const Borrower& work);
   async<Result<void>> send_last(Last last);
   bool fails_on_purpose();
 

@@ -14,7 +14,9 @@ HEADERS = ["embedded", "proof", "connectors/mock", "dsl/saga", "spi/step_functio
 def compile_lines(compiler, lines, *flags):
     """As CMake's users do, with system headers: there a compiler hides the warnings inside templates."""
     source = "".join(f"#include <drom/{name}.hpp>\n" for name in HEADERS)
-    source += "#include <filesystem>\nusing namespace drom;\nstruct Order {} order;\n#line 1\n"
+    source += "#include <filesystem>\nusing namespace drom;\nstruct Order {} order;\n"
+    source += 'struct Event { static constexpr auto kEventType = "a"; };\n'
+    source += "template <> struct drom::ValueConverter<Event> { static Event from_json(std::string_view); };\n#line 1\n"
     source += "".join(f"void slip{i}(Route& r, Exchange& e, App& app) {{ {line} }}\n" for i, line in enumerate(lines))
     return subprocess.run([compiler, "-std=c++20", "-fsyntax-only", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-isystem", f"{PREFIX}/include",
                            *flags, "-xc++", "-"], input=source, capture_output=True, text=True, check=False)

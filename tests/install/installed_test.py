@@ -63,5 +63,17 @@ class Libraries(unittest.TestCase):
     def test_a_program_with_its_own_sqlite_gets_no_second_one(self):
         self.assertEqual(self.own("brings_sqlite"), {"pq", "ssl"})
 
+    def test_nor_does_one_with_a_shared_copy_of_another_name(self):
+        self.assertEqual(self.own("brings_cipher"), {"pq", "ssl"})
+
+
+class Symbols(unittest.TestCase):
+    def test_the_library_defines_only_its_own_names_and_those_of_asio(self):
+        listed = subprocess.check_output(["nm", "--defined-only", "--extern-only", WORK / "prefix/lib/libdrom.a"], text=True,
+                                         stderr=subprocess.DEVNULL)
+        strong = re.findall(r"^\w+ [TDBR] (.*)", listed, re.MULTILINE)
+        self.assertGreater(len(strong), 1000)
+        self.assertEqual([name for name in strong if not re.search(r"drom|boost_asio|5boost(4asio|5beast)", name)], [])
+
 
 unittest.main(argv=sys.argv[:1])

@@ -54,6 +54,20 @@ void read_into(const Value& value, WallTime& out);
 void read_into(const Value& value, List& out);
 void read_into(const Value& value, Object& out);
 
+// JSON has bytes as base64. While this lives, the texts inside of `whole` are read so where bytes are wanted.
+class InConverter {
+ public:
+  explicit InConverter(const Value& whole);
+  ~InConverter();
+  InConverter(const InConverter&) = delete;
+  InConverter& operator=(const InConverter&) = delete;
+
+ private:
+  const Value* outer_;
+};
+// For what to_value() has made: no bytes in it will be written as a text that looks like base64.
+Value with_clear_bytes(Value whole);
+
 // A text is JSON, or else the content of a JSON string, as Value::of() gives it for an enum or an id.
 template <class T>
 T read_json_as(const Value& value) {
@@ -80,6 +94,7 @@ T read_as(const Value& value) {
   } else if constexpr (requires { Own::from_bytes(value.raw()); }) {
     return cpp_detail::unwrap(Own::from_bytes(bytes_of(value)));
   } else if constexpr (requires { Own::from_value(value); }) {
+    const InConverter inside(value);
     return cpp_detail::unwrap(Own::from_value(value));
   } else if constexpr (std::same_as<T, Value>) {
     return value;
@@ -119,10 +134,13 @@ T read_named(const Value& value, std::string_view what, std::string_view name = 
 // As Value::of(), but JSON stays the text that its library has written.
 template <class T>
 Value payload_of(const T& value) {
-  if constexpr (requires { ValueConverter<T>::to_json(value); })
-    return cpp_detail::unwrap(ValueConverter<T>::to_json(value));
-  else
+  if constexpr (requires { ValueConverter<T>::to_json(value); }) {
+    Value json = cpp_detail::unwrap(ValueConverter<T>::to_json(value));
+    document_from(json);  // raises unless it is JSON
+    return json;
+  } else {
     return Value::of(value);
+  }
 }
 
 }  // namespace cpp_detail
@@ -132,11 +150,11 @@ Value Value::of(T&& value) {
   using Plain = std::remove_cvref_t<T>;
   using Own = ValueConverter<Plain>;
   if constexpr (requires { Own::to_json(value); }) {
-    return cpp_detail::document_from(cpp_detail::payload_of(value));
+    return cpp_detail::document_from(cpp_detail::unwrap(Own::to_json(value)));
   } else if constexpr (requires { Own::to_bytes(value); }) {
     return Bytes(cpp_detail::unwrap(Own::to_bytes(value)));
   } else if constexpr (requires { Own::to_value(value); }) {
-    return cpp_detail::unwrap(Own::to_value(value));
+    return cpp_detail::with_clear_bytes(cpp_detail::unwrap(Own::to_value(value)));
   } else if constexpr (cpp_detail::kIs<Plain, std::optional> ||
                        (std::is_pointer_v<Plain> && !std::is_convertible_v<T, const char*>)) {
     return value ? of(*value) : Value();

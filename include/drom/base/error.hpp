@@ -2,6 +2,11 @@
 // message, a location and a hint. Any thread.
 #pragma once
 
+#ifdef _GLIBCXX_DEBUG
+#pragma message \
+    "_GLIBCXX_DEBUG crashes unless Dromedary is built with it too: use _GLIBCXX_ASSERTIONS"
+#endif
+
 #include <chrono>
 #include <cstdint>
 #include <memory>

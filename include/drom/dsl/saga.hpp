@@ -31,7 +31,8 @@ class SagaSteps {
   }
   // The action takes the body as a type of the program, and returns the body for the next step.
   template <class F>
-    requires(!std::invocable<F&, Steps&> && cpp_detail::Typed<F>)
+    requires(!std::invocable<F&, Steps&> &&
+             (cpp_detail::Typed<F> || std::derived_from<F, CheckedFunction>))
   SagaSteps& step(const cpp_detail::PlacedText& name, F action, Here here = Here::current()) {
     here = name.place.of(here);
     return step(name, [&](Steps& steps) { steps.process(std::move(action), here); }, here);
@@ -120,6 +121,9 @@ class SagaSteps {
 
   // These set an option of the most recently added step.
   SagaSteps& compensation(std::string uri) { return with("compensation", std::move(uri)); }
+  SagaSteps& compensation_reply(std::string event) {
+    return with("compensationReply", std::move(event));
+  }
   SagaSteps& completion(std::string uri) { return with("completion", std::move(uri)); }
   SagaSteps& timeout(milliseconds time) { return with("timeout", std::to_string(time.count())); }
   SagaSteps& transacted() { return with("transacted", "true"); }

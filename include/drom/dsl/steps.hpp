@@ -32,6 +32,15 @@ using namespace std::chrono_literals;  // NOLINT: `30s` comes with `using namesp
 
 using Here = std::source_location;
 
+namespace cpp_detail {
+// A Here that `{}` cannot stand for.
+struct CallSite {
+  template <std::same_as<Here> T>
+  CallSite(T at) : here(at) {}  // NOLINT(google-explicit-constructor)
+  Here here;
+};
+}  // namespace cpp_detail
+
 class Choice;
 class EndpointBuilder;  // drom/dsl/endpoint_builder.hpp
 class Try;
@@ -165,6 +174,9 @@ class Steps {
   // function as for process(); an empty std::optional adds nothing. The body stays as it is.
   template <class F>
   Steps& publish(Text outbox, F make, Here here = Here::current()) {
+    static_assert(
+        requires { typename cpp_detail::OutputOf<F>; },
+        "publish() takes a function of (const T&) or (Exchange&) that returns the event");
     here = outbox.place.of(here);
     using Made = std::remove_cvref_t<cpp_detail::OutputOf<F>>;
     using Event = typename decltype(std::optional(std::declval<Made>()))::value_type;
@@ -174,11 +186,25 @@ class Steps {
   }
   // Calls `handler` once for each event of the type that it takes, and then runs `body`, in one transaction with
   // the idempotent repository `inbox`. Events of other types pass by.
-  template <cpp_detail::Typed F>
-  Steps& handle(Text inbox, F handler, const Body& body = {}, Here here = Here::current()) {
+  template <class F>
+  Steps& handle(Text inbox, F handler, const Body& body, Here here = Here::current()) {
+    static_assert(
+        cpp_detail::OverType<F>,
+        "a handler takes (const Event&) or (const Event&, Exchange&), and names that type");
+    using Event = typename cpp_detail::TypesOf<F>::type::TypedInput;
     here = inbox.place.of(here);
-    return handle_event(inbox, cpp_detail::event_type<cpp_detail::InputOf<F>>(), std::move(handler),
-                        body, here);
+    return handle_event(inbox, cpp_detail::event_type<Event>(), std::move(handler), body, here);
+  }
+  template <class F>
+  Steps& handle(Text inbox, F handler, cpp_detail::CallSite site = Here::current()) {
+    return handle(std::move(inbox), std::move(handler), Body(), site.here);
+  }
+  template <class F>
+    requires(!std::is_void_v<typename cpp_detail::TypesOf<F>::type::TypedOutput>)
+  [[deprecated(
+      "the value that this handler returns is dropped, and the event counts as handled: return void or Result<void>")]]
+  Steps& handle(Text inbox, F handler, cpp_detail::CallSite site = Here::current()) {
+    return handle(std::move(inbox), std::move(handler), Body(), site.here);
   }
 
   // Sets the id or another option of the most recently added step.

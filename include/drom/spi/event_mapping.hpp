@@ -16,6 +16,7 @@ namespace drom {
 // Specialise it for a type that cannot have these members, such as a message of Protobuf.
 template <class T>
 struct EventMapping {
+  using Unspecialised = void;
   static std::string_view type() {
     static_assert(
         requires { T::kEventType; }, "an event needs kEventType, or a drom::EventMapping");
@@ -34,6 +35,10 @@ template <class T>
 concept HasKey = requires(T& event) { EventMapping<T>::key(event); };
 
 template <class T>
+concept IsEvent =
+    requires { T::kEventType; } || !requires { typename EventMapping<T>::Unspecialised; };
+
+template <class T>
 std::string event_type() {
   return std::string(EventMapping<T>::type());
 }
@@ -50,6 +55,7 @@ Value event_key(const T& event) {
 struct IntoEvent {
   static constexpr const char* kPayload = "DromEventPayload";
   static constexpr const char* kKey = "DromEventKey";
+  static constexpr const char* kSent = "DromSentEvent";  // the type and body that Embedded has sent
 
   template <class T>
   static void take(Exchange& exchange, const T& event) {

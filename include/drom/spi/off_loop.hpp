@@ -11,8 +11,13 @@
 
 namespace drom {
 
-// For process(). The function gets the message, but is not part of the route's transaction.
+// For process(), handle() and the step of a saga. The function gets the message, but is not part of the route's transaction.
 CheckedFunction blocking(CheckedFunction function);
+template <cpp_detail::Typed F>
+typename cpp_detail::TypesOf<F>::type blocking(
+    F function, std::source_location at = std::source_location::current()) {
+  return blocking(CheckedFunction(std::move(function), at));
+}
 
 namespace cpp_detail {
 async<> await_worker(const std::function<void()>& work);

@@ -73,12 +73,22 @@ struct ValueInAwaited<async<T>> : ValueIn<T> {};
 template <class F>
 using OutputOf = typename ValueInAwaited<typename Signature<F>::Returned>::type;
 
+// A property: a function has read the body as a struct, so a text of JSON has fields for later steps.
+inline constexpr const char* kReadAsType = "DromTypedBody";
+
+template <class T>
+concept HasFields = requires { ValueConverter<T>::from_json(""); } ||
+                    requires { ValueConverter<T>::from_value(Value()); };
+
 template <class F>
-auto input_for(const Exchange& exchange) {
-  if constexpr (Typed<F>)
+auto input_for(Exchange& exchange) {
+  if constexpr (Typed<F>) {
+    if (std::is_void_v<OutputOf<F>> && HasFields<InputOf<F>> && exchange.message.body.is_readable())
+      exchange.properties.set(kReadAsType, true);
     return exchange.body<InputOf<F>>();
-  else
+  } else {
     return nullptr;
+  }
 }
 
 template <class F, class Input>
@@ -132,6 +142,8 @@ async<> await_and_conclude(F& function, Exchange& exchange) {
 // The target of the result is a ProcessCoroutine if `function` waits.
 template <class Sink, class F>
 std::function<void(Exchange&)> adapt(F function) {
+  static_assert(std::is_copy_constructible_v<F>,
+                "the function of a step is copied: capture a std::shared_ptr, or a reference");
   using Returned = typename Signature<F>::Returned;
   if constexpr (!Typed<F> && std::is_void_v<Returned>)
     return function;
@@ -165,7 +177,8 @@ class CheckedFunction : public std::function<void(Exchange&)> {
       : Base(std::move(plain.target<CheckedFunction>() ? *plain.target<CheckedFunction>()
                                                        : plain)) {}
   template <class F>
-    requires(cpp_detail::Typed<F> || !cpp_detail::Dropped<cpp_detail::OutputOf<F>>)
+    requires(!requires { typename F::TypedInput; } &&
+             (cpp_detail::Typed<F> || !cpp_detail::Dropped<cpp_detail::OutputOf<F>>))
   CheckedFunction(F own, std::source_location at = std::source_location::current())
       : Base(cpp_detail::adapt<
              std::conditional_t<cpp_detail::Typed<F>, cpp_detail::IntoBody, cpp_detail::Nowhere>>(
@@ -185,6 +198,27 @@ class CheckedFunction : public std::function<void(Exchange&)> {
   cpp_detail::ArgumentLocation place;
 };
 // NOLINTEND(google-explicit-constructor)
+
+// What blocking() makes of a function over a type. It still says what that takes and returns.
+template <class Input, class Output>
+struct TypedFunction : CheckedFunction {
+  using TypedInput = Input;
+  using TypedOutput = Output;
+  using CheckedFunction::CheckedFunction;
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  TypedFunction(CheckedFunction plain) : CheckedFunction(std::move(plain)) {}
+};
+
+namespace cpp_detail {
+template <class F>
+struct TypesOf {};
+template <Typed F>
+struct TypesOf<F> : std::type_identity<TypedFunction<InputOf<F>, OutputOf<F>>> {};
+template <class Input, class Output>
+struct TypesOf<TypedFunction<Input, Output>> : std::type_identity<TypedFunction<Input, Output>> {};
+template <class F>
+concept OverType = requires { typename TypesOf<F>::type; };
+}  // namespace cpp_detail
 
 // The name for programs.
 using ProcessFunction = cpp_detail::PublicFunction<CheckedFunction, void(Exchange&)>;

@@ -4,12 +4,22 @@
 //   drom::sql::publish(connection, "outbox_orders", OrderPlaced{42}).value();
 #pragma once
 
+#include "drom/rt/async.hpp"
 #include "drom/spi/event_mapping.hpp"
 
 struct pg_conn;  // PGconn
 struct sqlite3;
 
 namespace drom::sql {
+
+class Database;
+
+// The other way round, for a coroutine of a route: `work` gets the connection of the exchange's open transaction,
+// on another thread, so it can block. It must not end that transaction. Its error rolls the transaction back.
+async<Result<void>> with_connection(Exchange& exchange, Database& database,
+                                    cpp_detail::Callback<void(pg_conn*)> work);
+async<Result<void>> with_connection(Exchange& exchange, Database& database,
+                                    cpp_detail::Callback<void(sqlite3*)> work);
 
 struct OwnEvent {
   std::string type;

@@ -32,6 +32,7 @@ class Silence {
   Silence() : handler_(xmlGenericError), context_(xmlGenericErrorContext) {
     xmlSetGenericErrorFunc(nullptr, ignore);
   }
+  static bool holds() { return xmlGenericError == ignore; }  // on this thread
   ~Silence() { xmlSetGenericErrorFunc(context_, handler_); }
   Silence(const Silence&) = delete;
 

@@ -2,6 +2,8 @@
 
 #include <sched.h>
 
+#include "rt/kept_signals.hpp"
+
 namespace drom::nats {
 namespace {
 
@@ -128,6 +130,7 @@ Result<size_t> Wire::connect(const ServerSettings& server, const Address& addres
                              const credentials::Credential& login) {
   wake_without_preempting();
   natsOptions* made = nullptr;
+  [[maybe_unused]] static const natsStatus kStarted = keeping_sigpipe([] { return nats_Open(-1); });
   natsStatus status = natsOptions_Create(&made);
   if (status != NATS_OK) return connect_error(status, address);
   const LibraryOptions options(made, natsOptions_Destroy);

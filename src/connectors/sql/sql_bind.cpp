@@ -8,6 +8,8 @@
 #include "connectors/sql/sql_session_state.hpp"
 #include "connectors/sql/sql_text.hpp"
 #include "connectors/sql/sqlite_operands.hpp"
+#include "drom/base/json.hpp"
+#include "drom/spi/process_function.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -53,9 +55,14 @@ Result<Value> named(const std::string& name, const SqlInput& input) {
   }
   if (const Value* value = input.exchange.variables.find(name)) return *value;
   // Databases differ in the case of column names, so `:#id` also matches `ID`.
-  if (object)
-    for (const auto& [key, value] : *object)
+  Result<Value> document = input.body;
+  if (input.body.is_readable() && input.exchange.properties.find(cpp_detail::kReadAsType))
+    document = read_json(input.body.letters());
+  if (const Object* const fields = document ? document->as_object() : nullptr) {
+    if (const Value* const value = fields->find(name)) return *value;
+    for (const auto& [key, value] : *fields)
       if (iequals(key, name)) return value;
+  }
   return unknown(name, input);
 }
 

@@ -41,8 +41,16 @@ Result<std::shared_ptr<xmlSchema>> load_schema(const std::filesystem::path& path
   static std::mutex loader_mutex;  // the library has one loader for the whole process
   const std::lock_guard lock(loader_mutex);
   Findings findings;
-  const xmlExternalEntityLoader previous = xmlGetExternalEntityLoader();
-  xmlSetExternalEntityLoader(load_local_file);
+  // The program's own threads can parse meanwhile.
+  static std::atomic<xmlExternalEntityLoader> previous;  // lint: allow(global) as the library's is
+  thread_local bool loads = false;
+  previous = xmlGetExternalEntityLoader();
+  loads = true;
+  xmlSetExternalEntityLoader([](const char* url, const char* id, xmlParserCtxt* parser) {
+    return (loads ? load_local_file : previous.load())(url, id, parser);
+  });
+  void* const own_context = xmlStructuredErrorContext;
+  const xmlStructuredErrorFunc own_handler = xmlStructuredError;
   xmlSetStructuredErrorFunc(&findings, collect);
   std::error_code ignored;  // an empty path fails below
   const Owned<xmlSchemaParserCtxt> parser(
@@ -51,7 +59,8 @@ Result<std::shared_ptr<xmlSchema>> load_schema(const std::filesystem::path& path
   xmlSchemaSetParserStructuredErrors(parser.get(), collect, &findings);
   const CLocale locale;
   std::shared_ptr<xmlSchema> schema(xmlSchemaParse(parser.get()), xmlSchemaFree);
-  xmlSetStructuredErrorFunc(nullptr, nullptr);
+  xmlSetStructuredErrorFunc(own_context, own_handler);
+  loads = false;
   xmlSetExternalEntityLoader(previous);
   const std::string subject = "cannot load the schema";
   const Result<void> clean = findings.result(subject);

@@ -54,12 +54,24 @@ struct Request {
 };
 
 // NOLINTNEXTLINE(cert-dcl50-cpp): the signature is the library's
+// The library has one handler for the whole process, and the program can use the library too.
+struct Reports {
+  static Reports& of_program() {
+    static Reports one;  // lint: allow(global) as the library's handler is
+    return one;
+  }
+  xmlGenericErrorFunc handler = nullptr;
+  void* context = nullptr;
+};
+
 [[gnu::format(printf, 2, 3)]] void note_report(void*, const char* format, ...) {
   std::array<char, kReportBytesMax> text{};
   va_list arguments;
   va_start(arguments, format);
   static_cast<void>(std::vsnprintf(text.data(), text.size(), format, arguments));
   va_end(arguments);
+  if (const Reports& own = Reports::of_program(); own.handler && !xml::Silence::holds())
+    return own.handler(own.context, "%s", text.data());
   Request& request = Request::current();
   // xsl:message arrives here too, and must not crowd out a later error.
   const bool fine = request.run && request.run->state == XSLT_STATE_OK;
@@ -260,7 +272,8 @@ xsltSecurityPrefs* rules_in_process() {
   static xsltSecurityPrefs* const rules = [] {
     Budget::watch_allocations();
     xsltInit();
-    xsltSetGenericErrorFunc(nullptr, note_report);
+    Reports::of_program() = {xsltGenericError, xsltGenericErrorContext};
+    xsltSetGenericErrorFunc(xsltGenericErrorContext, note_report);
     return rules_against({XSLT_SECPREF_READ_FILE, XSLT_SECPREF_READ_NETWORK,
                           XSLT_SECPREF_WRITE_FILE, XSLT_SECPREF_CREATE_DIRECTORY,
                           XSLT_SECPREF_WRITE_NETWORK});

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "base/text.hpp"
+#include "rt/kept_signals.hpp"
 #include "sql/mysql/mysql_connection.hpp"
 #include "sql/mysql/mysql_dial.hpp"
 #include "sql/mysql/mysql_error.hpp"
@@ -87,6 +88,8 @@ Result<std::unique_ptr<MysqlConnection>> MysqlConnection::connect(
 
 Result<void> MysqlConnection::dial(const credentials::Credential& login) {
   using Tls = MysqlOptions::Tls;
+  [[maybe_unused]] static const int kStarted =
+      keeping_sigpipe([] { return mysql_server_init(0, nullptr, nullptr); });
   handle_.reset(mysql_init(nullptr));
   if (!handle_) return Error(ErrorKind::transient, "cannot connect to MariaDB: out of memory");
   MYSQL* const mysql = handle_.get();

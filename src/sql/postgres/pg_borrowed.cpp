@@ -1,11 +1,29 @@
-// run_borrowed() over libpq.
+// Connections of libpq that the program lends to the engine, and the engine to the program.
 #include <libpq-fe.h>
 
 #include "base/text.hpp"
+#include "rt/worker_pool.hpp"
 #include "sql/borrowed.hpp"
+#include "sql/postgres/pg_connection.hpp"
 #include "sql/postgres/pg_error.hpp"
 
 namespace drom::sql {
+
+async<Result<void>> PgConnection::lend(const std::function<Result<void>(void*)>& work) {
+  PGconn* const handle = handle_.get();
+  busy_ = true;
+  needs_cleaning_ |= named_ && !cleaning_.empty();
+  if (!PQexitPipelineMode(handle) || PQsetnonblocking(handle, 0) != 0) co_return lost();
+  Result<void> done;
+  const std::function<void()> job = [&] { done = work(handle); };
+  co_await run_on_worker(job);
+  if (PQstatus(handle) == CONNECTION_BAD) co_return lost();
+  if (done && PQtransactionStatus(handle) != PQTRANS_INTRANS) done = ended_by_borrower();
+  if (PQsetnonblocking(handle, 1) != 0 || !PQenterPipelineMode(handle))
+    co_return done ? lost() : done;
+  busy_ = false;
+  co_return done;
+}
 
 Result<void> run_borrowed(pg_conn* connection, const Command& command) {
   const auto lost = [&] {

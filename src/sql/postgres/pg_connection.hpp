@@ -86,6 +86,8 @@ class PgConnection {
   // The heir whose trip is under way, if the session is fit for it. Its run() then only reads.
   std::shared_ptr<PgHeir> take_heir();
   async<Result<void>> script(const std::string& text);
+  // Calls `work` on a worker, with a PGconn in the mode that a new one has.
+  async<Result<void>> lend(const std::function<Result<void>(void*)>& work);
   async<Result<void>> roll_back();
 
   // Waits for notifications until `timeout` or interrupt().

@@ -37,6 +37,10 @@ class PgTransaction final : public DriverTransaction {
     co_return rows;
   }
 
+  async<Result<void>> send_borrower(const Borrower& work) override {
+    return connection_->lend(work);
+  }
+
   async<Result<void>> send_commit() override {
     const std::shared_ptr<PgCore> core = core_;
     if (!connection_) co_return Result<void>();

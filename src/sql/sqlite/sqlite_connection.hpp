@@ -58,6 +58,7 @@ class SqliteConnection {
                                     const Cancellation* cancellation = nullptr);
   Result<void> script(const std::string& text);
 
+  sqlite3* handle() const { return db_.get(); }
   bool in_transaction() const;
   // Leaves no transaction open, whatever its state.
   void roll_back();

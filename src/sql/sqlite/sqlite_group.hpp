@@ -60,6 +60,7 @@ class SqliteGroup {
   Ending end(SqliteUnit& unit, bool others_follow, Thread thread);
   // True if the unit has become a member, which only happens with `stays`.
   bool roll_back(SqliteUnit& unit, bool stays);
+  SqliteConnection& connection() const { return connection_; }
   // The work of the unit whose turn it is is taken back, and done again at its next call.
   void commit_members();
 
