@@ -10,6 +10,7 @@
 #include "engine/inside.hpp"
 #include "observe/spd_log.hpp"
 #include "rt/worker_pool.hpp"
+#include "spi/sent_event.hpp"
 
 namespace drom {
 namespace {
@@ -175,8 +176,7 @@ void Embedded::Input::refuse() {
 
 void Embedded::Input::mark_event(const std::string& type, const Value& key) {
   exchange.key = key.to_text();
-  exchange.message.headers.set("eventType", type);
-  exchange.properties.set(cpp_detail::IntoEvent::kSent, List{type, exchange.message.body});
+  mark_sent_event(exchange, type);
 }
 
 App& Embedded::app() { return impl_->app; }

@@ -8,6 +8,7 @@
 #include "expr/own_code.hpp"
 #include "rt/worker_pool.hpp"
 #include "spi/background_work.hpp"
+#include "spi/sent_event.hpp"
 
 namespace drom {
 namespace {
@@ -72,6 +73,11 @@ void EmbeddedSends::arrive(At send) {
   const EngineInside inside{engine_};
   if (send->of_route ? inside.has_drained() : inside.is_stopping())
     return end(send, failed_with(std::move(send->exchange), EngineInside::refusal()));
+  // A route would send the header on with other bodies.
+  if (const Value* const type = type_of_sent_event(send->exchange))
+    if (const ComponentInfo* const target = engine_.registry().component_of(send->line.first);
+        target && !target->calls_route && !target->queues)
+      send->exchange.message.headers.set("eventType", *type);
   BackgroundWork& background = BackgroundWork::of(engine_.context());
   ++background.exchanges;
   if (!send->line.second.empty())

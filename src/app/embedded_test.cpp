@@ -194,6 +194,8 @@ TEST_F(Embedding, ASentEventKeepsItsTypeAndKeyUntilItsBodyIsReplaced) {
   ask("direct:other", Paid{8});
   EXPECT_EQ(ask("sql:SELECT key, type FROM outbox_e ORDER BY id"),
             R"([{"key":"7","type":"paid"},{"key":"8","type":null}])");
+  EXPECT_EQ(engine->send("log:a", Paid{9}).get().header<std::string>("eventType"), "paid");
+  EXPECT_FALSE(engine->send("direct:other", Paid{9}).get().message.headers.find("eventType"));
   EXPECT_EQ(ask("outbox:e", Unwritable{}), "data: it is empty");
 }
 

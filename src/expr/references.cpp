@@ -152,6 +152,9 @@ class DottedName final : public Node {
                  ? single_value(frame, std::move(found))
                  : follow(frame, std::move(found), path_, used);
     }
+    for (const std::string& name : names_)
+      if (place_ == NamedPlace::variable && is_set_later(frame.exchange, name))
+        if (Result<void> kept = report_later(frame, name); !kept) return kept.error();
     return Operand(Value());
   }
   bool reads_body() const override { return expr::reads_body(path_); }

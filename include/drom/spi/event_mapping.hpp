@@ -55,7 +55,6 @@ Value event_key(const T& event) {
 struct IntoEvent {
   static constexpr const char* kPayload = "DromEventPayload";
   static constexpr const char* kKey = "DromEventKey";
-  static constexpr const char* kSent = "DromSentEvent";  // the type and body that Embedded has sent
 
   template <class T>
   static void take(Exchange& exchange, const T& event) {

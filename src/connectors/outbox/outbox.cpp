@@ -19,6 +19,7 @@
 #include "spi/load/usage_rules.hpp"
 #include "spi/placement.hpp"
 #include "spi/route_graph.hpp"
+#include "spi/sent_event.hpp"
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
 #include "spi/test_doubles.hpp"
@@ -142,6 +143,7 @@ class OutboxEndpoint final : public Endpoint,
   ExpressionPtr type_of_sent_on() const {
     return make_expression([&routes = RouteGraph::of(context_).routes(), own = source(),
                             subscribers = options_.uri + "?subscriber="](const Exchange& exchange) {
+      if (const Value* const sent = type_of_sent_event(exchange)) return *sent;
       const Value* const type = exchange.message.headers.find("outbox.type");
       if (!type || type->is_null() || !exchange.from_route) return Value();
       const auto from = routes.find(*exchange.from_route);

@@ -2,7 +2,6 @@
 #include "base/moment.hpp"
 #include "base/value_wire.hpp"
 #include "drom/rt/unit_of_work.hpp"
-#include "drom/spi/event_mapping.hpp"
 #include "expr/time_guess.hpp"
 #include "generated/header_names.hpp"
 #include "outbox/relay/relay.hpp"
@@ -256,10 +255,6 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
     if (!options_.payload)
       if (Result<void> kept = envelope::check(exchange, table, eval); !kept) return kept.error();
     Value key(exchange.key), type, event_id, delay, time_to_live, payload;
-    if (const Value* const sent = exchange.properties.find(cpp_detail::IntoEvent::kSent);
-        sent && sent->is_list() && sent->as_list()->size() == 2 && !options_.payload &&
-        sent->as_list()->back() == exchange.message.body)
-      type = sent->as_list()->front();
     for (auto& [expression, target] :
          {std::pair(&options_.key, &key), std::pair(&options_.type, &type),
           std::pair(&options_.event_id, &event_id), std::pair(&options_.delay, &delay),

@@ -1,5 +1,6 @@
 #include "connectors/xslt/transformer.hpp"
 
+#include <dlfcn.h>
 #include <libexslt/exslt.h>
 #include <libxml/parser.h>
 #include <libxml/uri.h>
@@ -272,8 +273,12 @@ xsltSecurityPrefs* rules_in_process() {
   static xsltSecurityPrefs* const rules = [] {
     Budget::watch_allocations();
     xsltInit();
-    Reports::of_program() = {xsltGenericError, xsltGenericErrorContext};
-    xsltSetGenericErrorFunc(xsltGenericErrorContext, note_report);
+    // By name, because a use of the library's variables would load it at every start.
+    const auto* const handler =
+        static_cast<xmlGenericErrorFunc*>(dlsym(RTLD_DEFAULT, "xsltGenericError"));
+    auto* const context = static_cast<void**>(dlsym(RTLD_DEFAULT, "xsltGenericErrorContext"));
+    if (handler && context) Reports::of_program() = {*handler, *context};
+    xsltSetGenericErrorFunc(Reports::of_program().context, note_report);
     return rules_against({XSLT_SECPREF_READ_FILE, XSLT_SECPREF_READ_NETWORK,
                           XSLT_SECPREF_WRITE_FILE, XSLT_SECPREF_CREATE_DIRECTORY,
                           XSLT_SECPREF_WRITE_NETWORK});

@@ -22,6 +22,7 @@ inline: |
       steps:
         - setBody: { simple: "${exchangeProperty.SagaVariables?[ticket]}" }
         - to: mock:close
+        - log: "without ${variable.ticket}"
   - from: { uri: "direct:signal", steps: [toD: "saga:signal?name=order&event=${header.event}&correlation=one"] }
   - from: { uri: "direct:freed", steps: [to: "saga:signal?name=order&event=freed&item=${body}&correlation=one"] }
   - from: { uri: "direct:kept", steps: [to: "saga:signal?name=order&event=kept&item=${body}&correlation=one"] }
@@ -73,7 +74,7 @@ tests:
     expect:
       mock:free: { bodies: [b, a] }
       mock:close: { bodies: [T-7] }
-      log: ["drops 1 signal for 'paid'"]
+      log: ["drops 1 signal for 'paid'", "the variable 'ticket' is not set here"]
   - name: without a reply the compensation is repeated, and then given up
     do:
       - send: { to: "direct:order", body: a }
