@@ -72,8 +72,7 @@ tests:
       - send: { to: "direct:freed", body: 0 }
       - { send: { to: "direct:status" }, expect: { headers: { SagaStatus: compensated } } }
     expect:
-      mock:free: { bodies: [b, a] }
-      mock:close: { bodies: [T-7] }
+      mocks: { free: { bodies: [b, a] }, close: { bodies: [T-7] } }
       log: ["drops 1 signal for 'paid'", "the variable 'ticket' is not set here"]
   - name: without a reply the compensation is repeated, and then given up
     do:
@@ -82,7 +81,7 @@ tests:
       - advance: 20m
       - { send: { to: "direct:status" }, expect: { headers: { SagaStatus: compensation_failed, SagaError: "hold[0]: no reply has come in time" } } }
     expect:
-      mock:free: { count: 2 }
+      mocks: { free: { count: 2 } }
   - name: a refusal parks the saga at once
     do:
       - send: { to: "direct:order", body: a }
@@ -90,8 +89,7 @@ tests:
       - { send: { to: "direct:kept", body: 0 }, expect: { headers: { SagaSignal: accepted } } }
       - { send: { to: "direct:kept", body: 0 }, expect: { headers: { SagaSignal: duplicate, SagaStatus: compensation_failed } } }
     expect:
-      mock:free: { count: 1 }
-      mock:close: { count: 1 }
+      mocks: { free: { count: 1 }, close: { count: 1 } }
   - name: a round takes one event, also before it has come to its wait
     do:
       - send: { to: "direct:plan" }
@@ -107,12 +105,12 @@ tests:
       - send: { to: "direct:rent", body: "2030-01-31T09:00:00+01:00" }
       - advance: 2000d
     expect:
-      mock:charge: { bodies: ["01-31 09", "02-28 09", "03-31 09"] }
+      mocks: { charge: { bodies: ["01-31 09", "02-28 09", "03-31 09"] } }
   - name: a deadline of the first message is read before the first action
     do:
       - { send: { to: "direct:rent", body: "31 January" }, expect: { headers: { SagaStatus: compensated } } }
     expect:
-      mock:deposit: { count: 0 }
+      mocks: { deposit: { count: 0 } }
   - name: a date moves by months
     do:
       - { send: { to: "direct:month", headers: { d: "2027-01-30T23:30:00Z" } }, expect: { body: "02-27 23" } }
