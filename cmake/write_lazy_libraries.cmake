@@ -61,9 +61,6 @@ foreach(path ${paths})
       set(count 0)
       break()
     endif()
-    if(count EQUAL 0)
-      set(first ${CMAKE_MATCH_1})
-    endif()
     string(APPEND functions "    {\"${CMAKE_MATCH_1}\", \"${CMAKE_MATCH_3}\"},\n")
     string(APPEND code "trampoline ${CMAKE_MATCH_1}, ${index}, drom_addresses_${index}+8*${count}\n")
     string(APPEND options "--undefined=${CMAKE_MATCH_1}\n")
@@ -74,11 +71,11 @@ foreach(path ${paths})
       "constexpr LazyFunction kFunctions${index}[] = {\n${functions}};\n"
       "extern \"C\" {\n"
       "[[gnu::used]] std::atomic<void*> drom_addresses_${index}[${count}];\n"
-      "extern const LazyProbe drom_probe_${index};\n"
+      "extern const LazyProbe drom_probes_${index}[];\n"
       "[[gnu::used]] extern const LazyLibrary drom_library_${index} = {\"${file}\", \"${package_of_${known_as_${path}}}\",\n"
-      "    kParts${index}, kFunctions${index}, drom_addresses_${index}, &drom_probe_${index}};\n}\n\n")
+      "    kParts${index}, kFunctions${index}, drom_addresses_${index}, drom_probes_${index}};\n}\n\n")
     string(APPEND entries "      &drom_library_${index},\n")
-    string(APPEND trampolines "${code}probe ${first}, ${index}\n")
+    string(APPEND trampolines "probes ${index}\n${code}")
     string(APPEND wanted ${options})
     math(EXPR index "${index} + 1")
   endif()

@@ -40,9 +40,7 @@ class Embedded {
     template <class T>
     Input(const T& body) {
       try {
-        exchange.message.body = Value::of(body);
-        if constexpr (cpp_detail::IsEvent<T>)
-          mark_event(cpp_detail::event_type<T>(), cpp_detail::event_key(body));
+        cpp_detail::put_body(exchange, body, true);
       } catch (...) {
         refuse();
       }
@@ -51,7 +49,6 @@ class Embedded {
     std::optional<Error> refusal;  // of the conversion; the send ends with it
 
    private:
-    void mark_event(const std::string& type, const Value& key);
     void refuse();
   };
   // NOLINTEND(google-explicit-constructor)

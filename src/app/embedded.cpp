@@ -10,7 +10,6 @@
 #include "engine/inside.hpp"
 #include "observe/spd_log.hpp"
 #include "rt/worker_pool.hpp"
-#include "spi/sent_event.hpp"
 
 namespace drom {
 namespace {
@@ -63,7 +62,7 @@ std::thread thread_without_signals(std::function<void()> work) {
 
 Error forked_error() {
   return {ErrorKind::bug, "the engine was started before fork(), and does not run in the child",
-          "call start() after fork(), or make a new engine in the child"};
+          "call start() after fork()"};
 }
 
 }  // namespace
@@ -172,11 +171,6 @@ Embedded::~Embedded() {
 void Embedded::Input::refuse() {
   refusal = caught_error("its conversion threw");
   if (refusal->kind == ErrorKind::bug) refusal->kind = ErrorKind::data;
-}
-
-void Embedded::Input::mark_event(const std::string& type, const Value& key) {
-  exchange.key = key.to_text();
-  mark_sent_event(exchange, type);
 }
 
 App& Embedded::app() { return impl_->app; }

@@ -1,6 +1,7 @@
 // An engine beside the threads, signals and event loops of a program.
 #include "drom/embedded.hpp"
 
+#include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -38,6 +39,11 @@ class Embedding : public ::testing::Test {
   bool logs(const std::string& text) {
     std::unique_lock lock(mutex_);
     return logged_.wait_for(lock, 60s, [&] { return log_.find(text) != std::string::npos; });
+  }
+  std::string logged_url() {
+    const std::lock_guard lock(mutex_);
+    const size_t at = log_.find("http://");
+    return log_.substr(at, log_.find('\n', at) - at);
   }
   std::string ask(const std::string& uri, Embedded::Input input = 0) {
     return outcome_of(engine->send(uri, std::move(input)).get());
@@ -189,11 +195,15 @@ TEST_F(Embedding, OutlivesTheContextOfACallerAndALoggerThatThrows) {
 TEST_F(Embedding, ASentEventKeepsItsTypeAndKeyUntilItsBodyIsReplaced) {
   Routes& routes = make().bean("db", "drom.sqlite", {{"file", ":memory:"}});
   routes.from("direct:other").set_body(constant("text")).to("outbox:e");
+  routes.from("direct:next")
+      .process([](Placed order) { return Paid{order.id + 1}; })
+      .to("outbox:e");
   engine->start().value();
+  ask("direct:next", Placed{5});
   ask("outbox:e", Paid{7});
   ask("direct:other", Paid{8});
   EXPECT_EQ(ask("sql:SELECT key, type FROM outbox_e ORDER BY id"),
-            R"([{"key":"7","type":"paid"},{"key":"8","type":null}])");
+            R"([{"key":"6","type":"paid"},{"key":"7","type":"paid"},{"key":"8","type":null}])");
   EXPECT_EQ(engine->send("log:a", Paid{9}).get().header<std::string>("eventType"), "paid");
   EXPECT_FALSE(engine->send("direct:other", Paid{9}).get().message.headers.find("eventType"));
   EXPECT_EQ(ask("outbox:e", Unwritable{}), "data: it is empty");
@@ -244,6 +254,22 @@ TEST_F(Embedding, StartsInTheChildrenOfAForkUnlessItHasStartedBefore) {
             }),
             "refused, bug: the engine was started before fork(), and does not run in the child");
   EXPECT_EQ(ask("direct:id").size(), own.size());
+}
+
+TEST_F(Embedding, AProgramThatTheHostStartsInheritsNoSocket) {
+  const auto inherited = [] {
+    std::set<int> out;
+    for (int descriptor = 0; descriptor < 1024; ++descriptor)
+      if (::fcntl(descriptor, F_GETFD) == 0) out.insert(descriptor);
+    return out;
+  };
+  const std::set<int> before = inherited();
+  make({.properties = {{"drom.http.host", "127.0.0.1"}, {"drom.http.port", "0"}}})
+      .from("platform-http:/a")
+      .set_body(constant("b"));
+  engine->start().value();
+  EXPECT_EQ(ask(logged_url() + "/a"), R"("b")");
+  EXPECT_EQ(inherited(), before);
 }
 
 TEST_F(Embedding, AFailedStartSaysWhy) {

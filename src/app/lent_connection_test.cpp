@@ -14,16 +14,17 @@
 namespace drom::testing {
 namespace {
 
-// Writes a row on the connection, which then fails for 3, and ends the transaction for 4.
+// Writes a row on the connection, which then fails for 3, and begins another transaction for 4.
 template <class Connection>
 void expect_effects_with_the_transaction(const char* type, Named options,
                                          void (*execute)(Connection*, const std::string&)) {
   Embedded engine({.log_level = LogLevel::off});
   Routes& routes = engine.app().routes().bean("db", type, options);
+  // lint: allow(coroutine-lambda) the route owns it
   const auto write = [&](const Paid& event, Exchange& exchange) -> async<Result<void>> {
     const auto work = [&](Connection* connection) {
       execute(connection, "INSERT INTO lent VALUES (" + std::to_string(event.id) + ")");
-      if (event.id == 4) execute(connection, "ROLLBACK");
+      if (event.id == 4) execute(connection, "ROLLBACK; BEGIN");
       return event.id == 3 ? declined() : Result<void>();
     };
     co_return co_await sql::with_connection(exchange,

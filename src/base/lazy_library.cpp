@@ -35,6 +35,7 @@ std::vector<void*> linked_libraries() {
 }
 
 // The file that would have got calls of these functions without the trampolines; null if there is none.
+// Any that is loaded counts for a function without a version, since it would get the library's own calls.
 const char* own_copy_of(const LazyLibrary& library) {
   const std::vector<void*> linked = linked_libraries();
   for (const LazyFunction& function : library.functions) {
@@ -42,7 +43,7 @@ const char* own_copy_of(const LazyLibrary& library) {
     void* owner = nullptr;
     void* const address = dlsym(RTLD_DEFAULT, function.name);
     if (address && dladdr1(address, &found, &owner, RTLD_DL_LINKMAP) != 0 &&
-        std::ranges::count(linked, owner) > 0)
+        (!*function.version || std::ranges::count(linked, owner) > 0))
       return found.dli_fname;
   }
   return nullptr;
@@ -91,13 +92,18 @@ Result<void> load(const LazyLibrary& library, std::string_view part) {
 Result<void> load_libraries(std::string_view part) {
   for (const LazyLibrary* library : lazy_libraries()) {
     if (std::ranges::find(library->parts, part) == library->parts.end()) continue;
-    if (library->probe->linked != library->probe->trampoline) continue;
-    if (Result<void> loaded = load(*library, part); !loaded) return loaded;
+    // A program that defines a few of the functions has wrappers, and no copy.
+    const std::span probes(library->probes, library->functions.size());
+    const bool has_static =
+        2 * std::ranges::count_if(probes, &LazyProbe::is_replaced) > std::ssize(probes);
+    if (Result<void> loaded = has_static ? Result<void>() : load(*library, part); !loaded)
+      return loaded;
     for (size_t i = 0; i < library->functions.size(); ++i)
-      if (library->addresses[i] == reinterpret_cast<void*>(call_missing_function))
+      if (has_static ? !probes[i].is_replaced()
+                     : library->addresses[i] == reinterpret_cast<void*>(call_missing_function))
         return Error(ErrorKind::config,
                      std::string(part) + " needs " + library->functions[i].name + ", which " +
-                         own_copy_of(*library) + " lacks",
+                         (has_static ? "a static library" : own_copy_of(*library)) + " lacks",
                      std::string("the program links that in place of ") + library->file +
                          "; link a later version of it");
   }

@@ -15,10 +15,10 @@ struct LazyFunction {
   const char* version;  // empty: the library does not version it
 };
 
-// One function of a library. The two addresses differ if the program contains a copy of the library.
+// Where a function and its trampoline are, as distances from the first member.
 struct LazyProbe {
-  const void* linked;
-  const void* trampoline;
+  bool is_replaced() const { return linked != trampoline; }  // by one that the program contains
+  int32_t linked, trampoline;
 };
 
 struct LazyLibrary {
@@ -27,7 +27,7 @@ struct LazyLibrary {
   std::span<const std::string_view> parts;  // plugins and other parts that use it
   std::span<const LazyFunction> functions;  // at least one
   std::atomic<void*>* addresses;            // one for each function; null until loaded
-  const LazyProbe* probe;
+  const LazyProbe* probes;                  // one for each function
 };
 
 std::span<const LazyLibrary* const> lazy_libraries();

@@ -118,8 +118,8 @@ struct TimeFields {
 };
 
 // `local` is what the clocks of the zone show, and `name` the abbreviation beside it, if any.
-Result<WallTime> from_local_time(WallTime local, bool date_only, std::string_view name,
-                                 const TimeSettings& settings) {
+Result<WallTime> from_clocks(WallTime local, bool date_only, std::string_view name,
+                             const TimeSettings& settings) {
   if (!settings.zone) return data_error("the time has no offset, and no zone is named", kNameZone);
   constexpr std::chrono::hours kDay(24);
   const auto offset_at = [&](WallTime time) {
@@ -161,7 +161,7 @@ std::string in_extended_format(std::string_view text) {
 }  // namespace
 
 Result<WallTime> from_local_time(WallTime local, const TimeSettings& settings) {
-  return from_local_time(local, false, {}, settings);
+  return from_clocks(local, false, {}, settings);
 }
 
 Result<void> check_time_pattern(const DatePattern& pattern, const TimeSettings& settings) {
@@ -220,7 +220,7 @@ Result<WallTime> parse_time(std::string_view text, const DatePattern& pattern,
                          chrono::minutes(in.minute) + chrono::seconds(in.second) +
                          microseconds(in.micros);
   if (in.offset_seconds) return local - chrono::seconds(*in.offset_seconds);
-  return from_local_time(local, in.hour < 0, in.zone_name, settings);
+  return from_clocks(local, in.hour < 0, in.zone_name, settings);
 }
 
 Result<WallTime> parse_iso_time(std::string_view written, const TimeSettings& settings) {
@@ -228,7 +228,7 @@ Result<WallTime> parse_iso_time(std::string_view written, const TimeSettings& se
   const Result<WallTime> time = parse_iso8601(text);
   if (!time) return data_error("the text is no valid ISO 8601 time", time.error().hint);
   if (has_iso_offset(text)) return time;
-  return from_local_time(*time, text.find(':') == kNone, {}, settings);
+  return from_clocks(*time, text.find(':') == kNone, {}, settings);
 }
 
 }  // namespace drom::expr

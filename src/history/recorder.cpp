@@ -99,9 +99,8 @@ void Recorder::ended(const StepPlace& place, const Exchange& exchange, const Spa
   entry_.step = place.id;
   entry_.what = duplicate ? "duplicate" : what_of(place, span).substr(0, kKeyMax);
   std::string in_round;
-  if (const Value* const index = place.traits.role == StepRole::saga_step && place.apart
-                                     ? exchange.properties.find("CamelLoopIndex")
-                                     : nullptr) {
+  if (const Value* const index =
+          place.in_round ? exchange.properties.find("CamelLoopIndex") : nullptr) {
     in_round =
         std::string(entry_.what) + ", round " + std::to_string(index->to_int().value_or(0) + 1);
     entry_.what = in_round;

@@ -10,12 +10,6 @@ namespace drom::sql {
 Result<void> run_borrowed(pg_conn* connection, const Command& command);
 Result<void> run_borrowed(sqlite3* connection, const Command& command);
 
-inline Error ended_by_borrower() {
-  return Error(ErrorKind::bug,
-               "the function has ended its transaction, or has not reported a failed statement",
-               "leave COMMIT and ROLLBACK to the route, and return the errors of statements");
-}
-
 inline Error no_open_transaction() {
   return Error(ErrorKind::bug,
                "the connection is in no transaction, so the event would commit without its data",

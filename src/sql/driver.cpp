@@ -64,13 +64,24 @@ async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Comm
 }
 
 async<Result<void>> DriverTransaction::lend(Borrower work) {
-  const std::vector<Command> nothing(1, Command{"SELECT 1", {}});
-  const Result<std::vector<Rows>> begun = co_await execute_all(nothing);
+  // The savepoint shows that it is still the same transaction. On SQLite it also keeps the unit from
+  // sharing its commit, for which the statements would have to be known.
+  const std::vector<Command> save(1, Command{"SAVEPOINT drom_lent", {}});
+  const std::vector<Command> release(1, Command{"RELEASE SAVEPOINT drom_lent", {}});
+  const Result<std::vector<Rows>> begun = co_await execute_all(save);
   if (!begun) co_return begun.error();
   const Gate::Permit call = co_await calls_->acquire();
   if (failed_) co_return *failed_;
   Result<void> done = co_await send_borrower(work);
-  if (done) co_return done;
+  if (done) {
+    const Result<std::vector<Rows>> same = co_await send(release, nullptr);
+    if (same) co_return done;
+    done = same.error();
+    if (!same.error().retryable())
+      done = Error(ErrorKind::bug,
+                   "the function has ended its transaction, or has not reported a failed statement",
+                   "leave COMMIT and ROLLBACK to the route, and return the errors of statements");
+  }
   failed_ = done.error();
   failed_->command = kEarlierCall;
   co_await send_rollback();

@@ -35,11 +35,13 @@ async<Result<void>> lend_as(Dialect dialect, Exchange& exchange, Database& datab
 
 async<Result<void>> with_connection(Exchange& exchange, Database& database,
                                     cpp_detail::Callback<void(pg_conn*)> work) {
+  // lint: allow(dialect) the type of the handle names it
   return lend_as<pg_conn>(Dialect::postgres, exchange, database, std::move(work));
 }
 
 async<Result<void>> with_connection(Exchange& exchange, Database& database,
                                     cpp_detail::Callback<void(sqlite3*)> work) {
+  // lint: allow(dialect) the same
   return lend_as<sqlite3>(Dialect::sqlite, exchange, database, std::move(work));
 }
 

@@ -50,7 +50,8 @@ LINKS = {
     "sequence": ("ALTER TABLE @lines ADD number bigint DEFAULT nextval('@heads_id_seq')", LINE),
     "domain": ("CREATE DOMAIN @counted AS bigint DEFAULT @count(); ALTER TABLE @lines ALTER seen TYPE @counted", LINE),
     "foreign key": ("ALTER TABLE @lines ADD FOREIGN KEY (seen) REFERENCES @heads (name)", SEES % ":#next"),
-    "guessed id": ("ALTER TABLE @lines ADD FOREIGN KEY (seen) REFERENCES @heads", SEES % ":#${header.head} + :#next - :#name"),
+    "guessed id": ("ALTER TABLE @lines ADD guess bigint REFERENCES @heads",
+                   SEES.replace("seen", "guess") % ":#${header.head} + :#next - :#name"),
 }
 FURTHER = [
     "sql:UPDATE @stock SET n = (n * 3 + :#name) % 1009 WHERE item = :#item RETURNING n?outputType=SelectOne&outputHeader=left",

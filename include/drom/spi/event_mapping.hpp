@@ -51,6 +51,24 @@ Value event_key(const T& event) {
     return {};
 }
 
+// A property with the type and the body of an event that Embedded::send() has taken.
+inline constexpr const char* kSentEvent = "DromSentEvent";
+
+// Makes `value` the body. An event brings its type and key if the exchange is `sent`, or was so before.
+template <class T>
+void put_body(Exchange& exchange, T&& value, bool sent) {
+  using Plain = std::remove_cvref_t<T>;
+  if constexpr (IsEvent<Plain>) {
+    const bool marks = sent || exchange.properties.find(kSentEvent);
+    if (marks && HasKey<Plain>) exchange.key = cpp_detail::event_key<Plain>(value).to_text();
+    exchange.message.body = Value::of(std::forward<T>(value));
+    if (marks)
+      exchange.properties.set(kSentEvent, List{event_type<Plain>(), exchange.message.body});
+  } else {
+    exchange.message.body = Value::of(std::forward<T>(value));
+  }
+}
+
 // Keeps an event in properties for the send that follows.
 struct IntoEvent {
   static constexpr const char* kPayload = "DromEventPayload";

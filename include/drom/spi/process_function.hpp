@@ -10,6 +10,7 @@
 #include "drom/base/argument_location.hpp"
 #include "drom/model/exchange.hpp"
 #include "drom/rt/async.hpp"
+#include "drom/spi/event_mapping.hpp"
 
 #pragma GCC diagnostic push
 #ifndef __clang__  // g++ 12 objects to a lambda in the frame of a coroutine
@@ -109,7 +110,7 @@ struct Nowhere {
 struct IntoBody {
   template <class T>
   static void take(Exchange& exchange, T&& value) {
-    exchange.message.body = Value::of(std::forward<T>(value));
+    cpp_detail::put_body(exchange, std::forward<T>(value), false);
   }
 };
 

@@ -1,5 +1,8 @@
 #include "engine/checks/checks.hpp"
 
+#include "spi/load/late_checks.hpp"
+#include "spi/route_graph.hpp"
+
 namespace drom {
 
 void check_usage(const ContextSpec& spec, std::span<const BuiltRoute> routes,
@@ -17,7 +20,13 @@ void check_usage(const ContextSpec& spec, std::span<const BuiltRoute> routes,
   for (size_t i = 0; i < spec.routes.size(); ++i)
     check_handlers(spec.routes[i], routes[i].runner->id(), context, found);
   check_batches(routes, context, found);
-  check_saga_stops(spec, routes, context, found);
+  LateChecks::Callable callable;
+  const auto& graph = RouteGraph::of(context).routes();
+  for (size_t i = 0; i < spec.routes.size(); ++i)
+    if (const auto one = graph.find(routes[i].runner->id());
+        one != graph.end() && one->second.is_inline)
+      callable[one->second.source] = &spec.routes[i];
+  for (const auto& check : std::exchange(LateChecks::of(context).all, {})) check(callable, found);
   check_tenant_keys(spec, routes, context, found);
   // Templates and shared handlers are built once for each route.
   std::set<std::string> seen;

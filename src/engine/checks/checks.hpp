@@ -27,9 +27,6 @@ void check_handlers(const RouteSpec& spec, const std::string& id, BuildContext& 
                     Diagnostics& out);
 // Blocks with `batch` that never get more than one message.
 void check_batches(std::span<const BuiltRoute> routes, BuildContext& context, Diagnostics& out);
-// A `stop` in an action of a named saga, which looks as if it ended the saga.
-void check_saga_stops(const ContextSpec& spec, std::span<const BuiltRoute> routes,
-                      BuildContext& context, Diagnostics& out);
 // Keys that the messages of several tenants share.
 void check_tenant_keys(const ContextSpec& spec, std::span<const BuiltRoute> routes,
                        BuildContext& context, Diagnostics& out);

@@ -6,6 +6,7 @@
 
 #include "net/stream/public_address.hpp"
 #include "rt/failpoint.hpp"
+#include "rt/files/descriptors.hpp"
 #include "rt/names.hpp"
 
 namespace drom::net {
@@ -100,6 +101,7 @@ async<Result<void>> connect_socket(std::shared_ptr<Wire> wire, Clock& clock, Con
     const milliseconds share = std::max(left / untried--, std::min(left, plan.address_time_min));
     const auto start = [&](StepDone done) {
       wire->socket.async_connect({endpoint.address(), plan.target.port}, std::move(done));
+      file::close_on_exec(wire->socket.native_handle());
     };
     ec = co_await run_step(wire, clock, share, start);
     if (!ec) break;

@@ -1,6 +1,7 @@
 #include "rt/files/descriptors.hpp"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -16,6 +17,8 @@ void raise_descriptor_limit() {
   limit.rlim_cur = std::min(limit.rlim_max, kEnough);
   ::setrlimit(RLIMIT_NOFILE, &limit);  // after a refusal, the servers fit the limit that stays
 }
+
+void close_on_exec(int descriptor) { ::fcntl(descriptor, F_SETFD, FD_CLOEXEC); }
 
 size_t free_descriptors() {
   rlimit limit{};

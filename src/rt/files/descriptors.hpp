@@ -10,5 +10,7 @@ namespace drom::file {
 void raise_descriptor_limit();
 // How many more can be opened. Without /proc, none counts as open.
 size_t free_descriptors();
+// For the sockets of Asio, which a program that the host starts would inherit.
+void close_on_exec(int descriptor);
 
 }  // namespace drom::file

@@ -43,6 +43,12 @@ std::string decision_of(const Record& record, size_t step) {
   return event ? record.definition->steps[first].name : "timeout";
 }
 
+bool is_skipped(const Record& record, size_t step) {
+  const Entry& entry = record.state.entries[step];
+  return entry.mark == Mark::skipped ||
+         (entry.mark == Mark::refused && record.rule(step).acts && entry.tries[0] == 0);
+}
+
 std::string round_of(const Record& record) {
   const std::vector<size_t> steps = record.current();
   const size_t loop = steps.empty() ? kNone : record.view().loop_of(steps.front());
@@ -93,8 +99,8 @@ List path_of(const Record& record) {
   List out;
   for (const size_t step : in_order(record)) {
     const Kind kind = record.rule(step).kind;
-    if (record.state.entries[step].mark == Mark::skipped || kind == Kind::event ||
-        kind == Kind::result || (kind == Kind::reminder && attempts_of(record, step)[0] == 0))
+    if (is_skipped(record, step) || kind == Kind::event || kind == Kind::result ||
+        (kind == Kind::reminder && attempts_of(record, step)[0] == 0))
       continue;
     const std::string decision = decision_of(record, step);
     out.emplace_back(record.name(step) + (decision.empty() ? "" : ": " + decision));

@@ -18,5 +18,7 @@ std::array<int64_t, 3> attempts_of(const Record& record, size_t step);
 List signals_of(const Record& record, size_t step);
 // The steps that have begun, in their order, each with its decision: "choice1: otherwise".
 List path_of(const Record& record);
+// It is off the path, or the saga has turned back before its call.
+bool is_skipped(const Record& record, size_t step);
 
 }  // namespace drom::saga

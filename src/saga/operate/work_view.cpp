@@ -164,6 +164,10 @@ void add_path(const Record& record, size_t step, work::Event& event) {
   }
   if (kind == Kind::wait && event.what == "begun" && !record.state.open.contains(step))
     event.what = "left";
+  if (is_skipped(record, step) && event.detail.empty()) {
+    event.what = "skipped";
+    event.failed = false;
+  }
   // A timeout that lets the saga go on is no earlier failure.
   if (kind == Kind::wait && event.what == "done" && !std::exchange(event.detail, "").empty())
     event.decision = "timeout";

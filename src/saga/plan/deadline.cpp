@@ -59,7 +59,7 @@ Result<milliseconds> time_left(const Value& deadline, std::optional<milliseconds
   Result<milliseconds> left = read(deadline, zone, now);
   if (!left) left.error().what = "the deadline cannot be read: " + left.error().what;
   if (!left) return left;
-  return std::clamp(*left, milliseconds(0), timeout.value_or(kTimeoutMax));
+  return std::clamp(*left, milliseconds(0), timeout.value_or(kDeadlineMax));
 }
 
 OptionSpec zone_option() {
@@ -94,6 +94,14 @@ expr::ZonePtr check_deadline(const StepSpec& spec, const Config& config, BuildCo
     context.diagnostics().warning(code_of({Guess::unclear_time, "unreadable-deadline", {0, 5}}),
                                   config.where("deadline"), left.error().what, left.error().hint);
   return *zone;
+}
+
+bool is_guarded(std::span<const Rule> rules, size_t parent) {
+  for (size_t at = parent; at != kNone; at = rules[at].parent)
+    if (rules[at].kind != Kind::loop && rules[at].kind != Kind::parallel) return true;
+  return std::ranges::any_of(rules, [](const Rule& rule) {
+    return rule.kind == Kind::complete || rule.kind == Kind::reject;
+  });
 }
 
 bool is_known_at_start(const StepSpec& spec, const Config& config,

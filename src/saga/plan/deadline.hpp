@@ -5,11 +5,13 @@
 
 #include "drom/spi/build_context.hpp"
 #include "expr/calendar.hpp"
+#include "machines/saga_state.hpp"
 
 namespace drom::saga {
 
-// The longest timeout, and so the latest deadline.
 inline constexpr milliseconds kTimeoutMax{int64_t{3660} * 86'400'000};
+// A later deadline, such as 9999-12-31 for "never", would overflow the clocks.
+inline constexpr milliseconds kDeadlineMax = std::chrono::years(100);
 
 // `timeout` limits it, and stands in for a missing value. `zone` can be null.
 Result<milliseconds> time_left(const Value& deadline, std::optional<milliseconds> timeout,
@@ -18,6 +20,8 @@ Result<milliseconds> time_left(const Value& deadline, std::optional<milliseconds
 OptionSpec zone_option();
 // Checks `timeZone` and a constant `deadline`, and returns that zone or null.
 expr::ZonePtr check_deadline(const StepSpec& spec, const Config& config, BuildContext& context);
+// For a wait in `parent` behind these rules: true if the route decides whether a saga gets there.
+bool is_guarded(std::span<const Rule> rules, size_t parent);
 // True if the deadline reads the first message or these `options` of the saga, and nothing else.
 bool is_known_at_start(const StepSpec& spec, const Config& config,
                        const std::set<std::string>& options);

@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "machines/saga_state.hpp"
-
 namespace drom::saga {
 namespace {
 
@@ -27,6 +25,7 @@ TEST(SagaDeadline, PeriodsFollowTheCalendarOfTheZone) {
   for (const auto& [deadline, end] : {
            std::pair("P1M", "2027-02-28T00:30:00+01:00"),
            {"P1Y1M", "2028-02-29T00:30:00+01:00"},
+           {"P20Y", "2047-01-31T00:30:00+01:00"},
            {"P3M", "2027-04-30T00:30:00+02:00"},
            {"P1M1W1DT2H", "2027-03-08T02:30:00+01:00"},
            {"P60D", "2027-04-01T00:30:00+02:00"},

@@ -141,6 +141,7 @@ class Reader {
 
   std::string action(const StepSpec& spec, const Config& config, const Rule& rule) {
     const std::string& name = config.text("name");
+    check_stops(spec, context_);
     if (spec.steps.empty()) return endpoint(name, "action", spec, config, rule);
     if (config.has("action"))
       refuse(config.where("action"), "the step has both `action` and `steps`", "keep one of them");
@@ -172,7 +173,7 @@ class Reader {
     if (config.has("deadline")) {
       text.expressions = {
           expression(text.name + "/deadline", spec, config, "deadline", Use::value)};
-      if (!is_guarded(in) && is_known_at_start(spec, config, options_))
+      if (!is_guarded(steps_.rules, in.parent) && is_known_at_start(spec, config, options_))
         plan_.deadlines.push_back({steps_.rules.size(), in_loop_ || has_events_});
     }
     // It has no spans: nothing runs while a saga waits.
@@ -200,16 +201,6 @@ class Reader {
       ++branch.index;
     }
     forward_ = after;
-  }
-
-  // True if the route decides whether a saga comes here, and so may have checked its message.
-  bool is_guarded(Branch in) const {
-    for (size_t at = in.parent; at != kNone; at = steps_.rules[at].parent)
-      if (const Kind kind = steps_.rules[at].kind; kind != Kind::loop && kind != Kind::parallel)
-        return true;
-    return std::ranges::any_of(steps_.rules, [](const Rule& rule) {
-      return rule.kind == Kind::complete || rule.kind == Kind::reject;
-    });
   }
 
   void add_reminder(const StepSpec& spec, const Config& config, Branch in, const Rule& wait) {
@@ -427,20 +418,7 @@ class Reader {
   // Returns the index of the rule.
   size_t add(StepText step, const Rule& rule, const Config& config) {
     const std::string name = step.name;
-    if (name.empty())
-      context_.diagnostics().error("E0202", config.where(), "a step of a stored saga needs 'name'",
-                                   "the saga finds the step by it after a crash or an upgrade");
-    for (const std::string& one : {name, step.reply, step.refusal}) {
-      if (one.empty()) continue;
-      if (!is_name(one)) {
-        refuse(where_named(config, rule), "'" + one + "' cannot name a step", kNameHint);
-      } else if (!names_.insert(one).second) {
-        refuse(where_named(config, rule), "two steps of the saga have the name '" + one + "'",
-               rule.kind == Kind::event
-                   ? "choose another; an `event` of the saga itself ends any wait"
-                   : "names make the idempotency keys; choose another");
-      }
-    }
+    check_names(step, rule, config, names_, context_);
     steps_.add(std::move(step), rule);
     const size_t index = steps_.rules.size() - 1;
     if (rule.signals > 0 && is_name(name) &&
@@ -448,10 +426,6 @@ class Reader {
       refuse(config.where("name"), "the event '" + name + "' is too long for a split",
              "leave 6 of its 64 characters for the number of each item");
     return index;
-  }
-
-  static Location where_named(const Config& config, const Rule& rule) {
-    return rule.kind <= Kind::reminder ? config.where("name") : config.where();
   }
 
   std::string endpoint(const std::string& step, const std::string& role, const StepSpec& spec,
@@ -478,7 +452,8 @@ class Reader {
                                            .where = where,
                                            .apart = true,
                                            .traits = {.role = StepRole::saga_step},
-                                           .uncompensated = uncompensated_});
+                                           .uncompensated = uncompensated_,
+                                           .in_round = in_loop_});
     inside.probe().owns_unit = rule.local;
     plan_.calls.push_back(build());
     node_.targets.add_probe(name_ + "/" + place, inside.probe());

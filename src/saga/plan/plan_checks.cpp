@@ -85,6 +85,27 @@ void check_passed_reply(const StepSpec& before, const StepSpec& step, BuildConte
       "write `steps: [setBody: { exchangeProperty: SagaInput }, to: URL]` and `singleCall: true`");
 }
 
+void check_names(const StepText& step, const Rule& rule, const Config& config,
+                 std::set<std::string>& known, BuildContext& context) {
+  if (step.name.empty())
+    context.diagnostics().error("E0202", config.where(), "a step of a stored saga needs 'name'",
+                                "the saga finds the step by it after a crash or an upgrade");
+  const auto where = [&] {
+    return rule.kind <= Kind::reminder ? config.where("name") : config.where();
+  };
+  for (const std::string& name : {step.name, step.reply, step.refusal}) {
+    if (name.empty()) continue;
+    if (!is_name(name)) {
+      refuse(context, where(), "'" + name + "' cannot name a step", kNameHint);
+    } else if (!known.insert(name).second) {
+      refuse(context, where(), "two steps of the saga have the name '" + name + "'",
+             rule.kind == Kind::event
+                 ? "choose another; an `event` of the saga itself ends any wait"
+                 : "names make the idempotency keys; choose another");
+    }
+  }
+}
+
 void check_rounds(const StepSpec& spec, const Definition& saga, size_t loop,
                   BuildContext& context) {
   const auto rules = std::span(saga.rules).subspan(loop + 1);

@@ -14,6 +14,7 @@ constexpr std::string_view kNoResult =
     "SagaNoResult";  // its body is not the result of the step before
 constexpr std::string_view kOwnResult =
     "drom.sagaResult";  // of the entry; a split has its items, a loop with `copy` its first message
+constexpr std::string_view kOwnVariables = "drom.sagaVariables";  // that an entry in a fork has set
 constexpr std::string_view kShared = "drom.sagaShared";  // names of values that the split has
 
 constexpr size_t kLargeBytes = 1024;
@@ -84,6 +85,7 @@ Result<Exchange> Messages::unpack(size_t step, const Value& bytes) {
   Result<Exchange> out = durable::restore_message(bytes.raw());
   if (!out) return out;
   out->properties.erase(kOwnResult);
+  out->properties.erase(kOwnVariables);
   const Value* const names = out->properties.find(kShared);
   const size_t item = names && names->is_list() ? record_.item_of(step) : kNone;
   if (item == kNone) return out;
@@ -132,11 +134,21 @@ const Object& Messages::results_of(Item item) {
 
 // NOLINTEND(misc-no-recursion)
 
-Result<Value> Messages::with_result(size_t step, Value result) {
+Result<Value> Messages::with_result(size_t step, Value result, const Object* variables) {
   Result<Exchange> own = Exchange();
   if (!record_.inputs[step].is_null()) own = durable::restore_message(record_.inputs[step].raw());
   if (!own) return own.error();
   own->properties.set(kOwnResult, std::move(result));
+  if (!variables || variables->empty() || !is_in_fork(step)) return as_bytes(*own);
+  const bool event = record_.rule(step).kind == Kind::event;
+  const Result<Exchange> input =
+      unpack(step, record_.inputs[event ? record_.state.entries[step].parent : step]);
+  if (!input) return input.error();
+  Object set;
+  for (const auto& [name, value] : *variables)
+    if (const Value* const before = input->variables.find(name); !before || *before != value)
+      set.append(name, value);
+  if (!set.empty()) own->properties.set(kOwnVariables, std::move(set));
   return as_bytes(*own);
 }
 
@@ -160,7 +172,7 @@ Result<Messages::Output> Messages::of_action(size_t step, const Exchange& exchan
   const Definition& definition = *record_.definition;
   const bool last = definition.straight && step + 1 == definition.steps.size();
   if (!definition.straight || (last && std::ranges::any_of(definition.rules, &Rule::completes))) {
-    Result<Value> own = with_result(step, out.result);
+    Result<Value> own = with_result(step, out.result, &exchange.variables);
     if (!own && !last) return own.error();
     if (own) out.own = std::move(*own);
   }
@@ -188,7 +200,8 @@ Result<Messages::Output> Messages::of_wait(size_t step, Value signals) {
   const bool last = definition.straight && step + 1 == definition.steps.size();
   const Result<Value> next = last ? Value() : pack(step, *message);
   if (!next) return next.error();
-  const Result<Value> own = definition.straight && !last ? Value() : with_result(step, signals);
+  const Result<Value> own =
+      definition.straight && !last ? Value() : with_result(step, signals, &message->variables);
   if (!own && !last) return own.error();
   return Output{step, *next, own ? *own : Value(), std::move(signals)};
 }
@@ -362,14 +375,31 @@ Result<void> Messages::read_all() {
   return {};
 }
 
+bool Messages::is_in_fork(size_t step) const {
+  for (size_t at = record_.state.entries[step].parent; at != kNone;
+       at = record_.state.entries[at].parent)
+    if (const Kind kind = record_.rule(at).kind; kind == Kind::parallel || kind == Kind::split)
+      return true;
+  return false;
+}
+
+// The message after a join has the values from before the fork again, so only a change counts.
 Result<Object> Messages::latest_variables(std::span<const Item> items) {
   const bool known = !cache_.variables.empty();
+  Object outside;
   for (size_t step = 0; !known && step < record_.inputs.size(); ++step) {
     if (record_.inputs[step].is_null()) continue;
-    const Result<Exchange> message = unpack(step, record_.inputs[step]);
-    if (!message) return message.error();
+    const Result<Exchange> stored = durable::restore_message(record_.inputs[step].raw());
+    if (!stored) return stored.error();
     Object& level = cache_.variables[item_of(step)];
-    for (const auto& [name, value] : message->variables) level.set(name, value);
+    if (const Value* const set = stored->properties.find(kOwnVariables); set && set->is_object())
+      for (const auto& [name, value] : *set->as_object()) level.set(name, value);
+    if (is_in_fork(step)) continue;
+    for (const auto& [name, value] : stored->variables)
+      if (const Value* const before = outside.find(name); !before || *before != value) {
+        outside.set(name, value);
+        level.set(name, value);
+      }
   }
   Object out;
   for (const Item& item : items)

@@ -59,7 +59,7 @@ class Messages {
  private:
   Result<Exchange> unpack(size_t step, const Value& bytes);
   Result<Value> pack(size_t step, const Exchange& exchange);
-  Result<Value> with_result(size_t step, Value result);
+  Result<Value> with_result(size_t step, Value result, const Object* variables = nullptr);
   Result<Split*> split(size_t step);
   Result<Value> from_split(size_t from, size_t step);
   Result<Value> from_loop(size_t from, size_t step);
@@ -67,6 +67,7 @@ class Messages {
   Result<Value> with_signals(size_t fork, Value input);
   Result<Value> result_of(size_t step) const;
   Item item_of(size_t step) const;
+  bool is_in_fork(size_t step) const;
   void note(size_t step, Value result);
   Result<void> read_all();
   Result<Object> latest_variables(std::span<const Item> items);

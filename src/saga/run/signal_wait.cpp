@@ -1,5 +1,6 @@
 #include "saga/run/signal_wait.hpp"
 
+#include "saga/plan/plan_specs.hpp"
 #include "saga/run/ownership.hpp"
 
 namespace drom::saga {
@@ -13,6 +14,11 @@ SignalWait::SignalWait(const Definition* saga, std::string event)
   };
   if (fits(rule) && saga->rules[rule].signals > 0) rule_ = rule;
   if (fits(answered)) answered_ = answered;
+}
+
+int64_t SignalWait::count() const {
+  if (is_answer()) return 1;
+  return rule_ == kNone ? kSignalsMax : saga_->rules[rule_].signals;
 }
 
 std::vector<std::pair<std::string, int64_t>> SignalWait::items() const {

@@ -19,7 +19,7 @@ class SignalWait {
   bool is_refusal() const {
     return is_answer() && saga_->steps[answered_].reply != rule_name(event_);
   }
-  int64_t count() const { return saga_->rules[rule_].signals; }
+  int64_t count() const;  // how many signals it can use at once
   bool is_straight() const { return !saga_ || saga_->straight; }
   bool comes_again() const { return rule_ != kNone && saga_->waits_again(rule_); }
   bool is_in_loop() const { return rule_ != kNone && loop_around(saga_->rules, rule_) != kNone; }

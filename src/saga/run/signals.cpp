@@ -35,9 +35,7 @@ SET version = version + CASE WHEN status = 'waiting' AND step = $2{text} AND wak
   THEN $3{bigint} ELSE 0 END
 WHERE id = $1{text})";
 constexpr const char* kWaitState =
-    R"(SELECT s.status, s.deadline_at - {now}, t.state, t.error, t.targets,
-  (SELECT max(e.created_at) FROM drom_saga_event AS e
-   WHERE e.name = s.name AND {EXACT e.correlation = s.correlation} AND e.service = s.service) - {now}
+    R"(SELECT s.status, s.deadline_at - {now}, t.state, t.error, t.targets
 FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.step = $2{text}
 WHERE s.id = $1{text})";
 
@@ -49,6 +47,8 @@ ORDER BY created_at DESC {LIMIT $5{bigint}})";
 constexpr const char* kIsSpent =
     R"(SELECT CASE WHEN body IS NULL THEN 1 ELSE 0 END FROM drom_saga_event
 WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}} AND event = $4{text} AND message_id = $5{text})";
+constexpr const char* kLead = R"(SELECT max(created_at) - {now} FROM drom_saga_event
+WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}})";
 constexpr const char* kStanding =
     R"(SELECT s.id, s.status, s.step, s.last_error, t.state, t.error, t.input
 FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.state IN ('rejected', 'result')
@@ -149,21 +149,22 @@ Error no_saga(const Address& at) {
 // Runs the saga if it waits. It looks after the commit of the signal, as a saga that begins to wait
 // looks for signals after its own.
 // Release 0.4.0 orders the signals of different events by the clock alone. So the sender is not
-// answered before the clock has caught up with the `lead` that a burst has given to created_at.
+// answered before the clock has caught up with the lead that a burst has given to created_at.
 class Nudge final : public DeferredAction {
  public:
-  Nudge(Node& node, Address address, milliseconds lead)
-      : node_(node), address_(std::move(address)), caught_up_(node.shard.clock.steady()) {
-    // A longer one comes from a clock that has stepped back.
-    if (lead > milliseconds(0) && lead <= milliseconds(2 * kSignalsMax) &&
-        !VirtualTime::of(node.shard.io).passed_ms)
-      caught_up_ += lead + milliseconds(1);
-  }
+  Nudge(Node& node, Address address, bool has_choices)
+      : node_(node), address_(std::move(address)), has_choices_(has_choices) {}
 
   async<Result<void>> run() override {
     co_await wake();
-    const auto left = std::chrono::ceil<milliseconds>(caught_up_ - node_.shard.clock.steady());
-    if (left > milliseconds(0)) co_await node_.shard.clock.sleep(left);
+    if (!has_choices_ || VirtualTime::of(node_.shard.io).passed_ms) co_return Result<void>();
+    const sql::Command select =
+        node_.store.command(kLead, {address_.service, address_.name, address_.correlation});
+    const Result<sql::Rows> found = co_await node_.store.query(select);
+    const int64_t lead = found ? found->rows.at(0).at(0).to_int().value_or(0) : 0;
+    // A longer one comes from a clock that has stepped back.
+    if (lead > 0 && lead <= 2 * kSignalsMax)
+      co_await node_.shard.clock.sleep(milliseconds(lead + 1));
     co_return Result<void>();
   }
 
@@ -180,7 +181,7 @@ class Nudge final : public DeferredAction {
 
   Node& node_;
   Address address_;
-  SteadyTime caught_up_;
+  bool has_choices_;  // several of its events can be awaited at once
 };
 
 }  // namespace
@@ -272,9 +273,10 @@ async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange) {
       taken = *ahead;
     }
   }
+  const int64_t room = known->id.empty() || wait.is_in_loop() ? kSignalsMax : wait.count();
   std::vector<sql::Command> commands =
       signal_commands(node.store, at, known->id, wait, signal, durable::blob(std::move(*body)),
-                      progress == 0 && !taken ? kSignalsMax : 0);
+                      progress == 0 && !taken ? room : 0);
   const Result<std::vector<sql::Rows>> done = co_await node.store.run(std::move(commands), unit);
   if (!done) co_return done.error();
   if (unit == &own) {
@@ -287,6 +289,12 @@ async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange) {
   if (done->back().rows.empty() && wait.is_missing())
     node.shard.log.warn(at.name, "the signal '" + signal.event + "' is kept for " + title +
                                      ", but these routes give it no such wait");
+  if (done->back().rows.empty() && !wait.is_in_loop() && done->size() > 3 &&
+      !(*done)[2].rows.empty()) {
+    ++node.counts.dropped;
+    node.shard.log.warn(at.name, "the signal '" + signal.event + "' is not kept for " + title +
+                                     ", because another event of its wait was first");
+  }
   for (const List& saga : done->back().rows) {
     Result<std::string_view> outcome = outcome_of_signal(wait, *done, progress);
     if (!outcome) co_return outcome.error();
@@ -306,10 +314,7 @@ async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange) {
                                           : "undo what the signal reports");
     node.shard.log.warn(at.name, text);
   }
-  const milliseconds lead(wait.is_straight() || done->back().rows.empty()
-                              ? 0
-                              : durable::integer(done->back().rows[0][5]));
-  auto nudge = std::make_unique<Nudge>(node, at, lead);
+  auto nudge = std::make_unique<Nudge>(node, at, !wait.is_straight());
   if (!exchange.unit) co_return co_await nudge->run();
   exchange.unit->defer(std::move(nudge));
   co_return Result<void>();

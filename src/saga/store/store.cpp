@@ -1,6 +1,7 @@
 #include "saga/store/store.hpp"
 
 #include "durable/bucket_owner.hpp"
+#include "saga/store/untaken.hpp"
 
 #include "sql/constants.hpp"
 #include "sql/driver.hpp"
@@ -191,23 +192,6 @@ void restore_alarm(Record& record) {
   const bool rings = record.state.pause && (rule.kind != Kind::wait || rule.timeout);
   record.state.entries[step].alarm =
       rings ? std::optional(record.now + *record.state.pause) : std::nullopt;
-}
-
-// A saga can end without coming to a wait whose signal it has accepted, unless it completes straight.
-bool counts_signals(const Record& record) {
-  return ended(record.state.status) && record.definition->waits() &&
-         (record.state.status != Status::completed || !record.definition->straight);
-}
-
-// `stored` is the answer to kCountEvents. Outside of loops, it includes the signals that were taken.
-void note_untaken(const sql::Rows& stored, Record& record) {
-  std::map<std::string, int64_t> counts;
-  for (const List& row : stored.rows) counts[row[0].to_text()] = integer(row[1]);
-  for (size_t step = 0; step < record.state.entries.size(); ++step)
-    if (const Entry& entry = record.state.entries[step];
-        entry.mark == Mark::done && loop_around(record.definition->rules, entry.rule) == kNone)
-      counts.erase(record.name(step));
-  for (const auto& [event, count] : counts) record.untaken[event] += count;
 }
 
 void before_save(Record& record) {

@@ -62,6 +62,7 @@ struct StepPlace {
   bool apart = false;
   StepTraits traits{};
   bool uncompensated = false;  // an action or block of a saga that would not be undone
+  bool in_round = false;       // a call in a loop of a saga
   bool calls_route = false;    // send: as in ComponentInfo
 };
 

@@ -18,7 +18,6 @@ async<Result<void>> PgConnection::lend(const std::function<Result<void>(void*)>&
   const std::function<void()> job = [&] { done = work(handle); };
   co_await run_on_worker(job);
   if (PQstatus(handle) == CONNECTION_BAD) co_return lost();
-  if (done && PQtransactionStatus(handle) != PQTRANS_INTRANS) done = ended_by_borrower();
   if (PQsetnonblocking(handle, 1) != 0 || !PQenterPipelineMode(handle))
     co_return done ? lost() : done;
   busy_ = false;

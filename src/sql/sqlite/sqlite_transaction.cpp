@@ -1,5 +1,4 @@
 #include "rt/failpoint.hpp"
-#include "sql/borrowed.hpp"
 #include "sql/sqlite/sqlite_core.hpp"
 
 namespace drom::sql {
@@ -70,17 +69,10 @@ class SqliteTransaction final : public DriverTransaction {
 
   async<Result<void>> send_borrower(const Borrower& work) override {
     const std::shared_ptr<SqliteCore> core = core_;
-    // No journal has these statements, so the unit must not share its commit.
-    unit_->alone = true;
-    const std::vector<Command> nothing(1, Command{"SELECT 1", {}});
-    const Result<std::vector<Rows>> alone = co_await send(nothing, nullptr);
-    if (!alone) co_return alone.error();
     SqliteWorker& writer = *core->writer;
     const auto job = [&writer, &work]() -> Result<void> {
       if (!writer.group) return data_source_closed();
-      const SqliteConnection& connection = writer.group->connection();
-      Result<void> done = work(connection.handle());
-      return !done || connection.in_transaction() ? done : ended_by_borrower();
+      return work(writer.group->connection().handle());
     };
     const Pending pending(writer.pending);
     co_return co_await writer.lane.call(job);

@@ -57,6 +57,22 @@ inline: |
                     - sagaWait: { name: first, deadline: { simple: "${header.start}/P0M" }, timeZone: UTC, onTimeout: continue }
                     - sagaWait: { name: due, deadline: { simple: "${header.start}/P${exchangeProperty.CamelLoopIndex}M" }, timeZone: Europe/Berlin, onTimeout: continue }
                     - sagaStep: { name: charge, steps: [setBody: { simple: "${date-with-timezone:now:Europe/Berlin:MM-dd HH}" }, to: "mock:charge"] }
+  - from:
+      uri: direct:vote
+      steps:
+        - saga:
+            name: vote
+            correlation: { constant: one }
+            steps:
+              - sagaStep: { name: before, steps: [setVariable: { name: seat, constant: old }] }
+              - multicast:
+                  steps:
+                    - sagaStep: { name: book, steps: [setVariable: { name: seat, constant: new }], compensation: "direct:seat" }
+              - sagaWait: { name: pause, timeout: 1m, onTimeout: continue }
+              - sagaWait: { name: votes, count: 2, timeout: 1h, onTimeout: continue }
+              - sagaReject: over
+  - from: { uri: "direct:seat", steps: [setBody: { simple: "${exchangeProperty.SagaVariables[seat]}" }, to: "mock:seat"] }
+  - from: { uri: "direct:ballot", steps: [to: "saga:signal?name=vote&event=votes&correlation=one&messageId=${body}"] }
   - from: { uri: "direct:month", steps: [setBody: { simple: "${date-with-timezone:header.d+1M-1h:Europe/Berlin:MM-dd HH}" }] }
 tests:
   - name: each compensation waits for its own reply, and reads what later steps have learnt
@@ -102,15 +118,29 @@ tests:
       - { send: { to: "direct:round", body: settled, headers: { round: 1 } }, expect: { headers: { SagaSignal: late } } }
   - name: months count from their start, in the zone
     do:
-      - send: { to: "direct:rent", body: "2030-01-31T09:00:00+01:00" }
-      - advance: 2000d
+      - send: { to: "direct:rent", body: "2024-01-31T09:00:00+01:00" }
+      - advance: 150d
     expect:
-      mocks: { charge: { bodies: ["01-31 09", "02-28 09", "03-31 09"] } }
+      mocks: { charge: { bodies: ["01-31 09", "02-29 09", "03-31 09"] } }
   - name: a deadline of the first message is read before the first action
     do:
       - { send: { to: "direct:rent", body: "31 January" }, expect: { headers: { SagaStatus: compensated } } }
     expect:
       mocks: { deposit: { count: 0 } }
+  - name: a variable of a branch outlives the join, and too few signals are reported
+    do:
+      - send: { to: "direct:vote" }
+      - send: { to: "direct:ballot", body: a }
+      - advance: 2h
+    expect:
+      mocks: { seat: { bodies: [new] } }
+      log: ["drops 1 signal for 'votes'"]
+  - name: a wait accepts no more early signals than it takes
+    do:
+      - send: { to: "direct:vote" }
+      - send: { to: "direct:ballot", body: a }
+      - { send: { to: "direct:ballot", body: b }, expect: { headers: { SagaSignal: accepted } } }
+      - { send: { to: "direct:ballot", body: c }, expect: { headers: { SagaSignal: duplicate } } }
   - name: a date moves by months
     do:
       - { send: { to: "direct:month", headers: { d: "2027-01-30T23:30:00Z" } }, expect: { body: "02-27 23" } }

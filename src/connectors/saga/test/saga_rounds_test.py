@@ -113,21 +113,21 @@ class Sqlite(unittest.TestCase):
         for number, (bursts, ends, runs) in enumerate([(new, new, old), (new, old, new), (old, new, new)], 1):
             self.post(bursts, "/burst", ",".join(items), saga=number)
             self.post(ends, "/done", saga=number)
-            self.post(runs, "/start", saga=number)
+            self.post(runs, "/start", status=204, saga=number)
             until(lambda number=number: self.db.count("drom_saga WHERE status = 'completed'") == number, "the end")
             self.assertEqual(self.db.count("line"), number * len(items))
 
     def test_a_compensation_waits_for_its_reply_through_a_kill(self):
         step = ("sagaStep: {name: hold, action: URL/hold, compensation: URL/free, compensationReply: tick, compensationRefusal: nay}"
                 "\n            - sagaWait: {name: never}")
+        old = self.node(WAIT, released_program("0.4.0", self.enterContext(data_folder())))
         node = self.node(step)
         self.post(node, "/start")
         self.assertEqual((self.post(node, "/tick"), self.post(node, "/undo")), ("late", "compensating"))
         node.kill()
         self.assertIn("Waits for the reply to the compensation of step 'hold' in saga plan", self.drom("trace", "1"))
-        old = self.node(WAIT, released_program("0.4.0", self.enterContext(data_folder())))
-        until(lambda: "are left to other processes" in old.log(), "the old process says so")
         node = self.node(step)
+        until(lambda: "are left to other processes" in old.log(), "the old process says so")
         self.drom("saga", "signal", "plan/1", "nay")
         until(lambda: self.db.count("drom_saga WHERE status = 'compensation_failed'"), "the refusal")
         self.drom("saga", "retry", "plan/1")

@@ -104,6 +104,7 @@ async<Result<void>> HttpServer::start() {
                     "use 127.0.0.1, 0.0.0.0 or the address of one interface");
   const tcp::endpoint endpoint(address, settings_.port);
   acceptor_.open(endpoint.protocol(), ec);
+  if (!ec) file::close_on_exec(acceptor_.native_handle());
   if (!ec) acceptor_.set_option(tcp::acceptor::reuse_address(true), ec);
   if (!ec) acceptor_.bind(endpoint, ec);
   if (!ec) acceptor_.listen(asio::socket_base::max_listen_connections, ec);
@@ -140,6 +141,7 @@ async<> HttpServer::accept_loop(std::shared_ptr<HttpServer> self) {
     ErrorCode ec;
     tcp::socket socket =
         co_await self->acceptor_.async_accept(asio::redirect_error(asio::use_awaitable, ec));
+    if (!ec) file::close_on_exec(socket.native_handle());
     if (!ec) co_await self->make_room();
     if (self->draining_) break;
     if (!ec) {
