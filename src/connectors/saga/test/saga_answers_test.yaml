@@ -118,7 +118,7 @@ tests:
       - { send: { to: "direct:round", body: settled, headers: { round: 1 } }, expect: { headers: { SagaSignal: late } } }
   - name: months count from their start, in the zone
     do:
-      - send: { to: "direct:rent", body: "2024-01-31T09:00:00+01:00" }
+      - send: { to: "direct:rent", body: "2024-01-31T09:30:00+01:00" }
       - advance: 150d
     expect:
       mocks: { charge: { bodies: ["01-31 09", "02-29 09", "03-31 09"] } }
