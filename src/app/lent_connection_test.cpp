@@ -20,15 +20,13 @@ void expect_effects_with_the_transaction(const char* type, Named options,
                                          void (*execute)(Connection*, const std::string&)) {
   Embedded engine({.log_level = LogLevel::off});
   Routes& routes = engine.app().routes().bean("db", type, options);
-  // lint: allow(coroutine-lambda) the route owns it
-  const auto write = [&](const Paid& event, Exchange& exchange) -> async<Result<void>> {
-    const auto work = [&](Connection* connection) {
+  const auto write = [&](const Paid& event, Exchange& exchange) {
+    const auto work = [event, execute](Connection* connection) {
       execute(connection, "INSERT INTO lent VALUES (" + std::to_string(event.id) + ")");
       if (event.id == 4) execute(connection, "ROLLBACK; BEGIN");
       return event.id == 3 ? declined() : Result<void>();
     };
-    co_return co_await sql::with_connection(exchange,
-                                            engine.app().registry().get<sql::Database>("db"), work);
+    return sql::with_connection(exchange, engine.app().registry().get<sql::Database>("db"), work);
   };
   routes.from("direct:in").transacted([&](Steps& steps) {
     steps.to("sql:INSERT INTO lent VALUES (-1)").process(write);

@@ -23,7 +23,7 @@ Result<WallTime> add_period(WallTime from, std::string_view period, const ZonePt
   const auto take = [&period](char unit) -> int64_t {
     uint32_t number = 0;
     const char* const last = period.data() + period.size();
-    const auto [end, error] = std::from_chars(period.data(), last, number);
+    const auto [end, error] = std::from_chars(std::to_address(period.begin()), last, number);
     if (error != std::errc() || end == last || *end != unit) return 0;
     period = {end + 1, last};
     return number;

@@ -24,6 +24,7 @@ def compile_lines(compiler, lines, *flags):
 
 class Clang(unittest.TestCase):
     compiler = CLANG
+    all_errors = ("-ferror-limit=0",)
 
     def test_a_slip_of_an_earlier_release_compiles_with_a_warning(self):
         slips = [slip for slip in SLIPS if not slip[0].startswith("error:")]
@@ -44,7 +45,7 @@ class Clang(unittest.TestCase):
 
     def test_another_slip_does_not_compile(self):
         slips = [slip for slip in SLIPS if slip[0].startswith("error:")]
-        said = compile_lines(self.compiler, [line for _, line in slips]).stderr
+        said = compile_lines(self.compiler, [line for _, line in slips], *self.all_errors).stderr
         for number, (words, line) in enumerate(slips, 1):
             with self.subTest(line):
                 self.assertIn(f"<stdin>:{number}:", said)
@@ -53,6 +54,7 @@ class Clang(unittest.TestCase):
 
 class Gcc(Clang):
     compiler = "g++"
+    all_errors = ()
 
 
 if __name__ == "__main__":

@@ -111,22 +111,6 @@ Result<std::string_view> outcome_of_signal(
   return stored ? kAccepted : kDuplicate;
 }
 
-// True if the signals that are stored already will end the wait of this round.
-async<Result<bool>> is_round_taken(Store& store, Address at, SignalWait wait, Signal signal,
-                                   UnitOfWork& unit) {
-  sql::Command select =
-      store.command(kAhead, {at.service, at.name, at.correlation, signal.event, wait.count()});
-  const std::string rivals = wait.rivals(store.syntax(), select.params);
-  select.sql = sql::fill(std::move(select.sql), {{"rivals", rivals.empty() ? "" : ", " + rivals}});
-  const Result<sql::Rows> found = co_await store.query(std::move(select), &unit);
-  if (!found) co_return found.error();
-  co_return wait.count() == std::ranges::count_if(found->rows, [&signal](const List& row) {
-    const Result<Exchange> stored = durable::restore_message(row[0].raw());
-    const Value* const round = stored ? stored->message.headers.find(kRoundHeader) : nullptr;
-    return !round || std::cmp_equal(durable::integer(*round), *signal.round);
-  });
-}
-
 // True if a split is off the path, or its list is shorter than the item of the signal.
 async<Result<bool>> lacks_item(Store& store, std::string id, SignalWait wait, UnitOfWork* unit) {
   for (const auto& item : wait.items()) {
@@ -157,13 +141,13 @@ class Nudge final : public DeferredAction {
 
   async<Result<void>> run() override {
     co_await wake();
-    if (!has_choices_ || VirtualTime::of(node_.shard.io).passed_ms) co_return Result<void>();
+    if (!has_choices_) co_return Result<void>();
     const sql::Command select =
         node_.store.command(kLead, {address_.service, address_.name, address_.correlation});
     const Result<sql::Rows> found = co_await node_.store.query(select);
     const int64_t lead = found ? found->rows.at(0).at(0).to_int().value_or(0) : 0;
     // A longer one comes from a clock that has stepped back.
-    if (lead > 0 && lead <= 2 * kSignalsMax)
+    if (lead > 0 && lead <= 2 * kSignalsMax && !VirtualTime::of(node_.shard.io).passed_ms)
       co_await node_.shard.clock.sleep(milliseconds(lead + 1));
     co_return Result<void>();
   }
@@ -185,6 +169,21 @@ class Nudge final : public DeferredAction {
 };
 
 }  // namespace
+
+async<Result<bool>> is_round_taken(Store& store, Address at, SignalWait wait, Signal signal,
+                                   UnitOfWork& unit) {
+  sql::Command select =
+      store.command(kAhead, {at.service, at.name, at.correlation, signal.event, wait.count()});
+  const std::string rivals = wait.rivals(store.syntax(), select.params);
+  select.sql = sql::fill(std::move(select.sql), {{"rivals", rivals.empty() ? "" : ", " + rivals}});
+  const Result<sql::Rows> found = co_await store.query(std::move(select), &unit);
+  if (!found) co_return found.error();
+  co_return wait.count() == std::ranges::count_if(found->rows, [&signal](const List& row) {
+    const Result<Exchange> stored = durable::restore_message(row[0].raw());
+    const Value* const round = stored ? stored->message.headers.find(kRoundHeader) : nullptr;
+    return !round || std::cmp_equal(durable::integer(*round), *signal.round);
+  });
+}
 
 bool turned_back(std::string_view status) {
   return status == name_of(Status::compensating) || status == name_of(Status::compensated) ||

@@ -8,8 +8,10 @@
 
 namespace drom::saga {
 
+struct Address;
 struct Node;
 struct Record;
+class SignalWait;
 class Store;
 
 // The signal that ends a saga with completionMode MANUAL.
@@ -26,6 +28,9 @@ struct Signal {
 // These join the transaction of the exchange. The header SagaSignal says what became of a signal.
 async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange);
 async<Result<void>> compensate(Node& node, Signal signal, Exchange& exchange);
+// For a signal with a round: true if those that are stored already will end its wait in that round.
+async<Result<bool>> is_round_taken(Store& store, Address at, SignalWait wait, Signal signal,
+                                   UnitOfWork& unit);
 // An operator's signal, which needs no node. See send_signal().
 async<Result<void>> store_signal(Store& store, UnitOfWork& unit, const Record& record,
                                  std::string event, Value body);

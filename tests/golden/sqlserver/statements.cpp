@@ -30,6 +30,7 @@
 #include "saga/operate/operate.hpp"
 #include "saga/operate/stores.hpp"
 #include "saga/run/recovery.hpp"
+#include "saga/run/signal_wait.hpp"
 #include "saga/run/signals.hpp"
 #include "spi/stored_keys.hpp"
 #include "sql/action_log.hpp"
@@ -313,6 +314,7 @@ class SqlWriters {
     record.state.saved = 1;
     record.state.changed = record.state.reused = {0};
     record.spent = {{"good", "1"}};
+    record.answered = "good";
     run(store.save(record, nullptr));
     record.definition = trip;
     record.state.status = saga::Status::completed;
@@ -321,6 +323,8 @@ class SqlWriters {
     run(saga::list(store, {}));
     run(saga::list(store, {"n", "s", "s", "e", "i", "k", "p", kSecond, kSecond}));
     UnitOfWork unit;
+    run(saga::is_round_taken(store, {}, {trip.get(), "good"},
+                             {"", "", "good", "", false, false, nullptr, 0}, unit));
     for (const auto& [name, step, status, mark] :
          {std::array{"order", "pay", "damaged", "done"},
           {"order", "pay", "compensation_failed", "undo_failed"},
