@@ -3,8 +3,7 @@
 #pragma once
 
 #ifdef _GLIBCXX_DEBUG
-#pragma message \
-    "_GLIBCXX_DEBUG crashes unless Dromedary is built with it too: use _GLIBCXX_ASSERTIONS"
+#warning "_GLIBCXX_DEBUG crashes unless Dromedary is built with it too: use _GLIBCXX_ASSERTIONS"
 #endif
 
 #include <chrono>

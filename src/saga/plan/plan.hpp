@@ -12,7 +12,8 @@ struct Node;
 // A wait whose deadline depends on the first message alone, and which no condition guards.
 struct EarlyDeadline {
   size_t rule;
-  bool may_be_missing;  // a loop or an event of the saga can keep it from the wait
+  // A loop or an event can keep the saga from the wait, and a step can set an option that has no value.
+  bool may_be_missing;
 };
 
 struct Plan {
