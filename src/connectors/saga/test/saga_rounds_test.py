@@ -113,7 +113,8 @@ class Sqlite(unittest.TestCase):
         for number, (bursts, ends, runs) in enumerate([(new, new, old), (new, old, new), (old, new, new)], 1):
             self.post(bursts, "/burst", ",".join(items), saga=number)
             self.post(ends, "/done", saga=number)
-            self.post(runs, "/start", status=204, saga=number)
+            # It has no body if this request has run the saga to its end, but the other process can take the saga first.
+            self.assertIn(runs.request("POST", f"/start?n={number}", "x")[0], (200, 204))
             until(lambda number=number: self.db.count("drom_saga WHERE status = 'completed'") == number, "the end")
             self.assertEqual(self.db.count("line"), number * len(items))
 
