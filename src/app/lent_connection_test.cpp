@@ -70,6 +70,36 @@ TEST(LentConnection, OfPostgres) {
 }
 #endif
 
+TEST(LentConnection, InAHandlerASplitAndATransactedStepOfASaga) {
+  const TestFolder folder;
+  std::promise<void> handled;
+  Embedded engine({.log_level = LogLevel::off});
+  Routes& routes = engine.app().routes().bean(
+      "db", "drom.sqlite", {{"file", folder.path() + "/db"}, {"init", "CREATE TABLE lent (id)"}});
+  routes.bean("inbox", "drom.sqlIdempotentRepository").bean("sagas", "drom.sqlSagaService");
+  const auto write = [&](const Paid& event, Exchange& exchange) {
+    const auto work = [event](sqlite3* db) {
+      const std::string text = "INSERT INTO lent VALUES (" + std::to_string(event.id) + ")";
+      EXPECT_EQ(sqlite3_exec(db, text.c_str(), nullptr, nullptr, nullptr), SQLITE_OK);
+    };
+    return sql::with_connection(exchange, engine.app().registry().get<sql::Database>("db"), work);
+  };
+  routes.from("direct:parts").transacted([&](Steps& steps) {
+    steps.split(body(), [&](Steps& part) { part.process(write); }).parallel();
+  });
+  named_saga(routes.from("direct:saga"), "a", constant("a"),
+             [&](SagaSteps& saga) { saga.step("write", write).transacted(); });
+  routes.from("outbox:e").handle("inbox", write).process([&](Exchange&) { handled.set_value(); });
+  engine.start().value();
+  EXPECT_FALSE(engine.send("direct:parts", std::vector{Paid{1}, Paid{2}}).get().failed());
+  EXPECT_EQ(engine.send("direct:saga", Paid{10}).get().header<std::string>("SagaStatus"),
+            "completed");
+  EXPECT_FALSE(engine.send("outbox:e", Paid{100}).get().failed());
+  ASSERT_EQ(handled.get_future().wait_for(60s), std::future_status::ready);
+  EXPECT_EQ(engine.send("sql:SELECT sum(id) FROM lent?outputType=SelectOne", 0).get().reply<int>(),
+            113);
+}
+
 TEST(BlockingFunctions, AreHandlersAndStepsOfSagas) {
   std::promise<ThreadRole> handled;
   Embedded engine({.log_level = LogLevel::off});

@@ -6,6 +6,7 @@
 
 #include "config/defaults.hpp"
 #include "config/guesses.hpp"
+#include "config/option_value.hpp"
 #include "drom/app.hpp"
 #include "drom/rt/manual_clock.hpp"
 #include "dsl/yaml_reader.hpp"
@@ -77,7 +78,8 @@ class Life final : private Observer {
            Guesses::of(engine().context().env()).warnings(engine().diagnostics()))
         world_.record({.kind = Event::Kind::logged, .body = std::move(guess)});
     const bool needs =
-        project_option(engine().context().properties(), "drom.proofNeedsEvents") == "true";
+        parse_boolean(project_option(engine().context().properties(), "drom.proofNeedsEvents"))
+            .value_or(false);
     world_.record({.kind = Event::Kind::end, .number = needs ? 1 : 0, .flag = rests});
   }
 
