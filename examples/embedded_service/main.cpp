@@ -1,6 +1,12 @@
 // A service with its own flags, signals, logger, threads and connections, and with Dromedary inside it.
 //   embedded_service --database=URL [--admin-port=9090] ITEM...
 //   embedded_service prove proof/ --scratch-url URL
+
+// Debian 13's fmt 10 fails the compile-time check of spdlog's own format strings under clang 21 and later.
+#ifdef __clang__
+#define FMT_CONSTEVAL  // lint: allow(macro) the switch of a third-party header
+#endif
+
 #include <spdlog/spdlog.h>
 
 #include <csignal>

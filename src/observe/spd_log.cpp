@@ -5,6 +5,8 @@
 #undef SPDLOG_SHARED_LIB
 #undef FMT_SHARED
 #define FMT_HEADER_ONLY  // lint: allow(macro) the switch of a third-party header
+// Debian 13's fmt 10 fails the compile-time check of its own format strings under clang 21 and later.
+#define FMT_CONSTEVAL  // lint: allow(macro) the switch of a third-party header
 
 #include <spdlog/pattern_formatter.h>
 
