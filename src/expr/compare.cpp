@@ -85,7 +85,7 @@ int compare_texts(std::string_view a, std::string_view b) { return sign(a.compar
 
 bool equal_texts(std::string_view a, std::string_view b, bool ignore_case) {
   if (is_digits(a) && is_digits(b)) return compare_numbers(a, b) == 0;
-  return ignore_case ? to_lower(a) == to_lower(b) : a == b;
+  return ignore_case ? fold_case(a) == fold_case(b) : a == b;
 }
 
 bool infinite(const Value& value) { return value.as_real() && !std::isfinite(*value.as_real()); }
@@ -200,7 +200,7 @@ bool contains_value(const Value& whole, const Value& part, bool ignore_case) {
   std::string whole_buffer, part_buffer;
   const std::string_view text = text_of(whole, whole_buffer), piece = text_of(part, part_buffer);
   if (!ignore_case) return text.find(piece) != std::string_view::npos;
-  return to_lower(text).find(to_lower(piece)) != std::string::npos;
+  return fold_case(text).contains(fold_case(piece));
 }
 
 }  // namespace drom::expr

@@ -36,7 +36,8 @@ std::string capitalized(std::string_view text) {
     if (inside || space) {
       out += c;
     } else {
-      out += to_upper(c);
+      const std::string upper = to_upper(c);
+      out += count_characters(upper) == 1 ? upper : c;  // a ligature would become two capitals
     }
     inside = !space;
     at += size;

@@ -170,7 +170,7 @@ Result<Value> equals(const Value& self, Arguments arguments) {
   return Value(self == arguments[0]);
 }
 Result<Value> equals_ignore_case(const Value& self, Arguments arguments) {
-  return Value(to_lower(self.to_text()) == to_lower(arguments[0].to_text()));
+  return Value(fold_case(self.to_text()) == fold_case(arguments[0].to_text()));
 }
 // The sign is Java's; the size of the difference is always 1.
 Result<Value> compare_to(const Value& self, Arguments arguments) {
