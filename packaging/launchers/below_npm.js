@@ -6,7 +6,8 @@ const { readFileSync } = require("node:fs");
 const { signals } = require("node:os").constants;
 
 function isInForeground() {
-  const stat = readFileSync("/proc/self/stat", "utf8");
+  // qemu-user invents /proc/self/stat, with 0 for both groups.
+  const stat = readFileSync("/proc/thread-self/stat", "utf8");
   const [, , group, , , groupOfTerminal] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return group === groupOfTerminal;
 }

@@ -179,6 +179,7 @@ stops_on() {
   pid=$!
   eventually grep -q begun log
   if [[ $2 == group ]]; then kill "-$1" -- "-$pid"; else kill "-$1" "$pid"; fi
+  eventually test ! -e "/proc/$pid"
   wait "$pid"
   grep -q finished log
 }
