@@ -21,11 +21,11 @@ CAMEL = (
     *(f"org.apache.camel:camel-{module}:4.22.3" for module in
       "main core yaml-dsl timer direct log bean jackson xpath xslt csv platform-http-vertx kafka sql".split()),
     "org.postgresql:postgresql:42.7.15", "com.zaxxer:HikariCP:7.1.0",
-    "org.apache.camel:camel-jsonpath:4.18.0", "org.apache.camel:camel-groovy:4.18.0", "org.apache.camel:camel-jq:4.14.0", LOGGER)
+    "org.apache.camel:camel-jsonpath:4.18.0", "org.apache.camel:camel-groovy:4.18.0", "org.apache.camel:camel-jq:4.17.0", LOGGER)
 MARIADB = ("org.mariadb.jdbc:mariadb-java-client:4.0.0",)
-SPRING = ("org.springframework.amqp:spring-rabbit:4.1.0", LOGGER)
-DEBEZIUM = ("io.debezium:debezium-connector-postgres:3.7.1.Final", "org.apache.kafka:connect-runtime:4.3.1",
-            "org.apache.kafka:connect-json:4.3.1", "org.slf4j:slf4j-api:2.0.20", LOGGER)
+SPRING = ("org.springframework.amqp:spring-rabbit:4.2.1", LOGGER)
+DEBEZIUM = ("io.debezium:debezium-connector-postgres:3.8.0.Final", "org.apache.kafka:connect-runtime:4.4.0",
+            "org.apache.kafka:connect-json:4.4.0", "org.slf4j:slf4j-api:2.0.20", LOGGER)
 
 
 class Program:
