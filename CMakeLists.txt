@@ -1,6 +1,6 @@
 # The packages are built with the CMake of their Debian release, and that of Debian 12 is 3.25.
 cmake_minimum_required(VERSION 3.25...4.4)
-project(dromedary VERSION 0.5.0 DESCRIPTION "Integration engine with transactional guarantees" LANGUAGES CXX)
+project(dromedary VERSION 0.6.0 DESCRIPTION "Integration engine with transactional guarantees" LANGUAGES CXX)
 
 # The public headers stay C++20, in which programs that use the library may be written.
 set(CMAKE_CXX_STANDARD 23)

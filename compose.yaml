@@ -4,7 +4,7 @@ name: dromedary
 services:
   drom:
     build: .
-    image: dromedary:0.5.0
+    image: dromedary:0.6.0
     pull_policy: never
     read_only: true
     tmpfs: [/tmp]
