@@ -19,7 +19,7 @@ block()
   list(REMOVE_ITEM recipes docs/recipes/README.md)
   file(GLOB guides CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/guide/*.md
     ${PROJECT_SOURCE_DIR}/docs/patterns/*.md ${PROJECT_SOURCE_DIR}/src/*/*/README.md ${PROJECT_SOURCE_DIR}/src/*/*/*/README.md)
-  list(APPEND guides docs/reference/defaults.md docs/reference/records.md docs/reference/values.md)
+  list(APPEND guides docs/reference/records.md docs/reference/values.md)
   set(tables docs/guide/expressions.md docs/guide/settings.md)
   set(words docs/search-words.txt)
   set(source ${PROJECT_BINARY_DIR}/generated/manual_pages.cpp)

@@ -10,7 +10,7 @@ port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).g
 for file in "$routes"/*.yaml; do
   # A route that fails would train the error paths, so any error ends the training.
   if ! env -i HOME="$work" XDG_RUNTIME_DIR="$work" LLVM_PROFILE_FILE="$work/%p.profraw" timeout 600 "$program" run "$file" \
-    --max-idle-seconds 1 -D drom.defaults=0.5 -D drom.http.host=127.0.0.1 -D "drom.http.port=$port" -D "port=$port" >log 2>&1 ||
+    --max-idle-seconds 1 -D drom.http.host=127.0.0.1 -D "drom.http.port=$port" -D "port=$port" >log 2>&1 ||
     grep -q 'Z error ' log; then
     head -n 40 log >&2
     exit 1

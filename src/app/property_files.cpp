@@ -4,11 +4,8 @@
 
 #include "admin/access.hpp"
 #include "admin/management.hpp"
-#include "config/defaults.hpp"
-#include "config/guesses.hpp"
 #include "config/option_value.hpp"
 #include "config/suggest.hpp"
-#include "engine/run_limits.hpp"
 #include "resilience/policies.hpp"
 #include "rt/environment.hpp"
 #include "rt/files/text_file.hpp"
@@ -29,20 +26,6 @@ void refuse_typos(const PropertyTable& table, Diagnostics& diagnostics) {
         std::ranges::find(known, name) == known.end())
       diagnostics.error("E0212", Location(), "there is no property " + name,
                         did_you_mean(name, known));
-  std::vector<std::string> choices = {std::string(Guesses::kStrictProperty),
-                                      std::string(kDefaultsProperty)};
-  for (const OptionSpec& option : project_spec().options) choices.push_back(option.name);
-  for (const char* const limit : {"Messages", "Seconds", "IdleSeconds"})
-    choices.push_back(std::string(kRunLimitPrefix) + "max" + limit);
-  if (const Release written = defaults_of(table); written > parse_release(DROM_VERSION))
-    diagnostics.warning(
-        "E0217", table.where(kDefaultsProperty),
-        "drom.defaults names a later release than this one, whose defaults it cannot give",
-        "run release " + release_text(written) + ", or lower the value");
-  for (const std::string& name : table.names())
-    if (std::ranges::count(choices, name) == 0 && near_candidate(name, choices))
-      diagnostics.warning("E0217", table.where(name), name + " has no effect",
-                          did_you_mean(name, choices));
 }
 
 // Kubernetes sets variables for each service, so not every CAMEL_ name is a setting.

@@ -3,7 +3,6 @@
 #include <fstream>
 
 #include "base/read_files.hpp"
-#include "config/defaults.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/data_format.hpp"
 #include "model/body_text.hpp"
@@ -45,12 +44,9 @@ OptionSpec naming_option() {
           .values = {"ambiguous", "always", "never"}};
 }
 
-OptionSpec later_type_option(std::string_view type) {
-  static constexpr LaterDefault kTyped{
-      {0, 5}, "true", "`marshal` sets the Content-Type of the format."};
-  return with_later(flag("contentTypeHeader",
-                         "Marshal sets the header Content-Type to " + std::string(type) + "."),
-                    kTyped);
+OptionSpec content_type_option(std::string_view type) {
+  return flag("contentTypeHeader",
+              "Marshal sets the header Content-Type to " + std::string(type) + ".", "true");
 }
 
 std::string_view type_if_wanted(const Config& config, std::string_view type) {

@@ -15,7 +15,7 @@ OptionSpec decompressed_size_option();  // maxDecompressedSize
 OptionSpec tree_type_option();          // unmarshalType
 OptionSpec naming_option();             // includeType
 // contentTypeHeader, for a format whose type Camel does not set.
-OptionSpec later_type_option(std::string_view type);
+OptionSpec content_type_option(std::string_view type);
 // `type`, or "" if that option is off.
 std::string_view type_if_wanted(const Config& config, std::string_view type);
 Naming naming_of(const Config& config);

@@ -245,7 +245,6 @@ constexpr ErrorCode kCodes[] = {
     {"E0826", "changed-value", "A value that the route only copies does not arrive as it was."},
     {"E0827", "dropped-property",
      "A record goes on without its key, or without a header or property that it came with."},
-    {"E0828", "exposed-secret", "What looks like a secret would be shown in logs or metrics."},
 };
 
 }  // namespace
@@ -257,8 +256,7 @@ std::string error_codes_page() {
       "# Configuration errors\n\n"
       "Messages of `drom validate` and of a start that was refused (exit code 78) carry one of "
       "these codes, which do not change. Each message names the place, shows the line and says "
-      "what to change. The codes from E0801 on are [guesses](../guide/guesses.md): warnings that "
-      "`drom.strict` turns into errors.\n\n"
+      "what to change. The codes from E0801 on are [guesses](../guide/guesses.md).\n\n"
       "| Code | Title | What it means |\n|---|---|---|\n";
   for (const ErrorCode& entry : kCodes) {
     out += "| `" + std::string(entry.code) + "` | " + std::string(entry.title) + " | " +

@@ -4,7 +4,6 @@
 
 #include "base/text.hpp"
 #include "config/option_value.hpp"
-#include "config/release.hpp"
 #include "config/secrets.hpp"
 
 namespace drom {
@@ -22,8 +21,8 @@ std::string name_of(const Hazard& hazard) {
          std::string(hazard.name);
 }
 
-Release strict_from(const Hazard& hazard) {
-  return std::max(rule_of(hazard.rule).strict_from, hazard.strict_from);
+bool is_certain(const Hazard& hazard) {
+  return hazard.certainty.value_or(rule_of(hazard.rule).certainty) == Certainty::certain;
 }
 
 bool suppresses(const Guesses::Rules& rules, const Hazard& hazard) {
@@ -70,12 +69,6 @@ Guesses::Rules Guesses::read_rules(const OptionText& option, Diagnostics& proble
   return out;
 }
 
-void Guesses::read_level(const PropertySource& properties, Diagnostics& problems) {
-  level_ = read_release(properties, kStrictProperty, problems);
-  refuses_uncertain_ |=
-      parse_boolean(resolved_property(properties, kUncertainProperty).value_or("")).value_or(false);
-}
-
 void Guesses::add_region(const Location& where, Region region) {
   if (!where.file) return;
   const auto [at, fresh] = regions_.try_emplace({*where.file, where.line, where.column}, region);
@@ -106,34 +99,26 @@ const Guesses::Region& Guesses::region_at(const Location& where) const {
 
 void Guesses::judge(Diagnostics& problems) const {
   for (Diagnostic& problem : problems.take_items()) {
-    // CODE#case@level/OLDER
+    // CODE#case
     const std::string written = problem.code;
-    std::string_view older_code = written;
-    std::string_view level = take_field(older_code, '/');
-    std::string_view case_name = take_field(level, '@');
+    std::string_view case_name = written;
     problem.code = take_field(case_name, '#');
     // The warning of a week's year is older than its rule.
     const bool week_year = problem.code == "E0214";
     if (const std::optional<size_t> index =
             rule_index(week_year ? rule_of(Guess::unclear_time).code : problem.code)) {
-      const Hazard hazard(static_cast<Guess>(*index), case_name,
-                          parse_release(level).value_or(Release()));
+      const Hazard hazard(static_cast<Guess>(*index), case_name);
       if (suppresses(region_at(problem.where).suppressed, hazard)) continue;
-      if (level_ >= strict_from(hazard))
-        problem.severity = Severity::error;
-      else if (!older_code.empty())
-        problem.code = older_code;
+      problem.severity = Severity::error;
       if (problem.where.file && !week_year) problem.hint = with_suppression(problem.hint, hazard);
     }
     problems.add(std::move(problem));
   }
 }
 
-bool Guesses::refuses_message(const Hazard& hazard) const {
-  const Certainty certainty = hazard.certainty.value_or(rule_of(hazard.rule).certainty);
-  const bool spared =
-      certainty == Certainty::uncertain && level_ >= Release(0, 5) && !refuses_uncertain_;
-  return level_ >= strict_from(hazard) && !spared;
+bool Guesses::is_suppressed(const Location& where, const Hazard& hazard) const {
+  const std::lock_guard lock(mutex_);
+  return suppresses(region_at(where).suppressed, hazard);
 }
 
 Result<void> Guesses::report(const EvalScope& scope, const Location* where, const Hazard& hazard,
@@ -161,7 +146,7 @@ Result<void> Guesses::report(const EvalScope& scope, const Location* where, cons
                                       .where = where->text(),
                                       .what = mask(mask_secrets(what)),
                                       .cure = shown_cure(),
-                                      .refused = refuses_message(hazard)})
+                                      .refused = is_certain(hazard)})
              .first;
     warn_(at->second);  // also if it is refused: a handler can catch the error without a word
   }
@@ -174,12 +159,8 @@ Result<void> Guesses::report(const EvalScope& scope, const Location* where, cons
   return error;
 }
 
-std::vector<std::string> Guesses::warnings(const Diagnostics& loaded) const {
+std::vector<std::string> Guesses::warnings() const {
   std::vector<std::string> out;
-  for (const Diagnostic& one : loaded.items())
-    if (const std::optional<size_t> index = rule_index(one.code))
-      out.push_back(
-          Occurrence{guess_rules()[*index], {}, one.where.text(), one.what, one.hint}.render());
   for (const Occurrence& one : occurred()) out.push_back(one.render());
   return out;
 }

@@ -1,6 +1,6 @@
 // Decides what becomes of each guess of one engine: nothing where `suppressWarnings` names it, an
-// error under `drom.strict`, and else a warning, once for each location and rule. All shards share
-// one object; any thread.
+// error if it is certain or shows at load, and else a warning, once for each location and rule. All
+// shards share one object; any thread.
 #pragma once
 
 #include <mutex>
@@ -14,8 +14,6 @@ namespace drom {
 
 class Guesses final : public GuessSink {
  public:
-  static constexpr std::string_view kStrictProperty = "drom.strict";
-  static constexpr std::string_view kUncertainProperty = "drom.refuseUncertain";  // as a test does
   // As `suppressWarnings` spells them: RULE for all its cases, or RULE/CASE.
   using Rules = std::set<std::string, std::less<>>;
 
@@ -44,24 +42,21 @@ class Guesses final : public GuessSink {
   static Rules read_rules(const OptionText& option, Diagnostics& problems);
 
   // Load time.
-  void read_level(const PropertySource& properties, Diagnostics& problems);
-  // In a test or a proof, an uncertain guess fails its message like any other.
-  void set_test() { refuses_uncertain_ = true; }
   void add_region(const Location& where, Region region);
   // For a step that makes the hazard harmless in its expression at `where`.
   void suppress(const Location& where, const Hazard& hazard);
   // The source of a route has the step "".
   void add_step(std::string route, std::string step, const Location& where, bool has_endpoint);
-  // Drops the warnings that are suppressed, and makes errors of those that the level covers. A guess with an older code, as in E0801/E0511, keeps that while it is a warning.
+  // Drops the warnings that are suppressed, and makes errors of the other guesses.
   void judge(Diagnostics& problems) const;
 
   Result<void> report(const EvalScope& scope, const Location* where, const Hazard& hazard,
                       std::string_view what, std::string_view cure) override;
-  Release level() const { return level_; }
+  bool is_suppressed(const Location& where, const Hazard& hazard) const;
   // Of messages, sorted by location.
   std::vector<Occurrence> occurred() const;
-  // For a command without a log: those of the load and those of messages, each rendered.
-  std::vector<std::string> warnings(const Diagnostics& loaded) const;
+  // The same, rendered for a command without a log.
+  std::vector<std::string> warnings() const;
 
   std::function<std::string(std::string)> mask = std::identity();
 
@@ -72,11 +67,8 @@ class Guesses final : public GuessSink {
   };
 
   const Region& region_at(const Location& where) const;
-  bool refuses_message(const Hazard& hazard) const;
 
   std::function<void(const Occurrence&)> warn_;
-  Release level_{};
-  bool refuses_uncertain_ = false;
   Region nowhere_;
   std::map<std::tuple<std::string, uint32_t, uint32_t>, Region, std::less<>> regions_;
   std::map<std::tuple<std::string, std::string>, StepSite, std::less<>> steps_;

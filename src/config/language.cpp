@@ -81,7 +81,7 @@ void warn_of_missing_braces(std::string_view text, const Location& where, Diagno
     if (word == "body" ||
         (has_member && is_among(word, {"header", "headers", "variable", "exchangeProperty"})))
       return out.warning(
-          code_of({Guess::literal_text, "missing-braces", {0, 5}}), out.inside(where, text, at - 1),
+          code_of({Guess::literal_text, "missing-braces"}), out.inside(where, text, at - 1),
           "$" + std::string(word) + " is not filled in", "write it in braces, as in ${body}");
   }
 }

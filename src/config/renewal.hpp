@@ -11,8 +11,6 @@
 
 namespace drom {
 
-class KeptDefaults;
-
 struct Renewed {
   std::vector<std::string> texts;
   bool by_command = false;  // a program was run
@@ -38,8 +36,6 @@ class Renewable {
   virtual UriOrigins origins_of(const std::string& uri) const = 0;
   // The value of an option that is marked as secret, so that errors and the log can mask it.
   virtual void note_secret_option(const std::string& value) const = 0;
-  // Where validation notes the options that keep their first default; null if nobody asks.
-  virtual KeptDefaults* kept_defaults() const { return nullptr; }
 };
 
 // True if `source` is renewable and resolving `written` reads a vault, also through a property.

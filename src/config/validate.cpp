@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <set>
 
-#include "config/defaults.hpp"
 #include "config/first_mistakes.hpp"
 #include "config/identifiers.hpp"
 #include "config/option_value.hpp"
@@ -73,8 +72,8 @@ class ConfigBuilder {
       if (config_.entries_[option.name].present || written_.contains(option.name)) continue;
       if (option.required) {
         missing(option);
-      } else if (const std::string_view value = default_of(option); !value.empty()) {
-        use_default(option, value);
+      } else if (!option.fallback.empty()) {
+        use_default(option, option.fallback);
       }
     }
     return std::move(config_);
@@ -338,15 +337,6 @@ class ConfigBuilder {
   }
   std::optional<std::string> resolve(std::string_view text, const Location& where) {
     return resolve_placeholders(text, properties_, where, diagnostics_);
-  }
-
-  std::string_view default_of(const OptionSpec& option) const {
-    const auto is_written = [&](std::string_view name) { return written_.contains(name); };
-    if (!option.later || !option.later->fits(is_written)) return option.fallback;
-    // The checks of endpoints note theirs, because they know the side.
-    if (!spec_.consumes && !spec_.produces)
-      KeptDefaults::note(properties_, spec_.name, option, config_.where_);
-    return defaults_of(properties_) >= option.later->since ? option.later->value : option.fallback;
   }
 
   void use_default(const OptionSpec& option, std::string_view value) {

@@ -41,7 +41,6 @@ std::string index_page(const std::vector<ReferenceEntry>& entries) {
       "Made from the option specs of this build. `drom doc NAME` shows the same in a terminal; "
       "`drom schema` prints [routes.schema.json](routes.schema.json), by which editors complete "
       "and check route files, and `drom schema --tests` prints [that of test files](tests.schema.json). Error codes are explained in [errors.md](errors.md). "
-      "[defaults.md](defaults.md) lists the defaults that `drom.defaults` changes. "
       "[camel.md](camel.md) lists the components, steps, languages and data formats of Camel, with "
       "what is here for each.\n";
   const ReferenceEntry* before = nullptr;
@@ -113,7 +112,6 @@ std::vector<ReferenceFile> reference_files(const Registry& registry) {
   std::vector<ReferenceFile> out;
   out.push_back({"README.md", index_page(entries)});
   out.push_back({"errors.md", error_codes_page()});
-  out.push_back({"defaults.md", defaults_page(entries)});
   out.push_back({"camel.md", coverage_page(registry)});
   out.push_back({"routes.schema.json", route_file_schema(registry)});
   for (const ReferenceEntry& entry : entries)

@@ -30,7 +30,6 @@ std::vector<ReferenceEntry> reference_entries(const Registry& registry);
 std::vector<ReferenceEntry> find_reference(const Registry& registry, std::string_view name);
 std::vector<std::string> reference_names(const Registry& registry);
 
-std::string defaults_page(const std::vector<ReferenceEntry>& entries);
 std::string reference_markdown(const ReferenceEntry& entry);
 // At most `width` columns, for a terminal.
 std::string reference_text(const ReferenceEntry& entry, size_t width = 100);

@@ -1,5 +1,4 @@
 #include "base/text.hpp"
-#include "config/defaults.hpp"
 #include "config/option_value.hpp"
 #include "dsl/reference.hpp"
 #include "spi/option_sides.hpp"
@@ -37,9 +36,6 @@ std::string type_cell(const OptionSpec& option) {
 
 std::string doc_cell(const OptionSpec& option) {
   std::string out = cell(option.doc);
-  if (option.later)
-    out += " With [`drom.defaults=" + release_text(option.later->since) +
-           "`](../defaults.md), the default is " + code(option.later->value) + ".";
   if (option.minimum != INT64_MIN && option.minimum > 0)
     out += " At least " + show_number(option.type, option.minimum) + ".";
   if (option.maximum != INT64_MAX)

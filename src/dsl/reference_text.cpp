@@ -1,6 +1,5 @@
 #include <algorithm>
 
-#include "config/defaults.hpp"
 #include "config/option_value.hpp"
 #include "dsl/reference.hpp"
 #include "spi/option_sides.hpp"
@@ -64,9 +63,6 @@ void add_option(Page& page, const ConfigSpec& spec, const OptionSpec& option, si
   if (option.path) facts += ", in the path";
   if (option.secret) facts += ", secret";
   if (!option.fallback.empty()) facts += ", default " + option.fallback;
-  if (option.later)
-    facts += ", " + std::string(option.later->value) + " with " + std::string(kDefaultsProperty) +
-             "=" + release_text(option.later->since);
   if (option.minimum != INT64_MIN)
     facts += ", at least " + show_number(option.type, option.minimum);
   if (option.maximum != INT64_MAX) facts += ", at most " + show_number(option.type, option.maximum);
@@ -126,7 +122,6 @@ std::string wrapped_text(std::string_view text, size_t indentation, size_t width
 std::string reference_option_text(const ConfigSpec& spec, const OptionSpec& option) {
   Page page(100);
   add_option(page, spec, option, 2);
-  if (option.later) page.paragraph("With the later default: " + option.later->described(), 6);
   return page.take();
 }
 

@@ -24,7 +24,7 @@ void check_line_end(const std::string& language, const YamlNode& text, YamlConte
   if (!text.in_double_quotes || !text.text.ends_with('\n') ||
       context.registry.languages().plugin(language))
     return;
-  context.diagnostics.warning(code_of({Guess::no_effect, "dropped-line-end", {0, 5}}), text.where,
+  context.diagnostics.warning(code_of({Guess::no_effect, "dropped-line-end"}), text.where,
                               "the line end of this text is dropped, because the text is trimmed",
                               "write `" + language + ": {expression: TEXT, trim: false}`");
 }

@@ -31,10 +31,10 @@ struct MergeRule {
   bool grows = false;                       // the result is known to contain every body
   bool keeps_one = false;                   // the result is one of the parts
   // These are of the clause `merge`.
-  bool only_replies = false;                 // a handled or tolerated failure has no reply to merge
-  bool skips_failed = false;                 // nor does any other failure fail the step
-  std::optional<Value> of_none = {};         // the body if nothing was merged
-  std::optional<bool> keeps_envelopes = {};  // the option of `aggregate`
+  bool only_replies = false;          // a handled or tolerated failure has no reply to merge
+  bool skips_failed = false;          // nor does any other failure fail the step
+  std::optional<Value> of_none = {};  // the body if nothing was merged
+  bool keeps_envelopes = false;       // the option of `aggregate`
 };
 
 // The last reply wins.

@@ -88,16 +88,6 @@ Address address_of(const Endpoint& endpoint, Producer& producer, const std::stri
   return out;
 }
 
-void warn_of_shown_token(const std::string& uri, const Location& where, BuildContext& context) {
-  const auto* const known = dynamic_cast<const EngineProperties*>(&context.properties());
-  const std::string origin = known ? known->origin_of_shown_token(uri) : "";
-  if (origin.empty()) return;
-  context.diagnostics().warning(
-      code_of(Guess::exposed_secret), where,
-      "the path of the URL in " + origin + " seems to have a token, which metrics and traces show",
-      "set the property drom.maskUrlTokens to true, or read the URL from a vault");
-}
-
 }  // namespace
 
 bool EndpointTable::stubbed(const std::string& scheme) const {
@@ -222,7 +212,6 @@ Producer* EndpointTable::producer(const std::string& uri, const std::vector<Opti
     return nullptr;
   }
   add_check(context_, *target, EndpointUse::target, where);
-  warn_of_shown_token(target->uri(), where, context_);
   ProducerEntry entry;
   SendMeter meter = SendMeter::of(context_, target->uri());
   meter.written_timeout = std::max(written_timeout(uri, parameters, context_.properties()),
@@ -394,12 +383,7 @@ void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
                         written_policy(*uri, spec.parameters, context_.properties()), uri->where,
                         context_);
   if (uri && traits.only_sends && traits.computes_uri) add_computed_check(*uri, spec.parameters);
-  if (uri && traits.computes_uri) {
-    warn_of_unknown_options(*uri, spec.parameters);
-    Diagnostics reported;
-    warn_of_shown_token(resolve_uri(uri->text, context_.properties(), {}, reported).value_or(""),
-                        uri->where, context_);
-  }
+  if (uri && traits.computes_uri) warn_of_unknown_options(*uri, spec.parameters);
   if (!uri || !uri->text.contains("${")) return;
   const std::string scheme = split_uri(uri->text).scheme;
   if (scheme.find_first_of("{$") != std::string::npos) return;

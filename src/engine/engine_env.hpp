@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 
-#include "config/defaults.hpp"
 #include "config/guesses.hpp"
 #include "config/option_value.hpp"
 #include "config/properties.hpp"
@@ -39,15 +38,7 @@ class EngineEnv final : public EvalEnv, public SharedVariables {
 
   GuessSink* guess_sink() const override { return guesses.get(); }
   OwnCode* own_code() const override { return functions.get(); }
-  bool unknown_errors_are_transient() const override {
-    return project_option(properties_, kUnknownErrors) == "transient";
-  }
   void check_properties(Diagnostics& problems) const {
-    read_release(properties_, kDefaultsProperty, problems);
-    const std::string value = project_option(properties_, kUnknownErrors);
-    if (value != "rejected" && value != "transient")
-      problems.error("E0212", {}, std::string(kUnknownErrors) + " is '" + value + "'",
-                     "write rejected or transient");
     if (const std::optional<std::string> factor = property(expr::kBudgetProperty);
         factor && Value(*factor).to_int() != static_cast<int64_t>(expr::budget_factor(*this)))
       problems.error("E0212", {}, std::string(expr::kBudgetProperty) + " is '" + *factor + "'",
@@ -59,8 +50,6 @@ class EngineEnv final : public EvalEnv, public SharedVariables {
   mutable Object route_groups;       // by route id; filled by the planner
 
  private:
-  static constexpr std::string_view kUnknownErrors = "drom.unknownErrors";
-
   Clock& clock_;
   Rng& rng_;
   const PropertySource& properties_;

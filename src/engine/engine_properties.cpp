@@ -70,7 +70,6 @@ Location EngineProperties::where(std::string_view name) const {
 }
 
 void EngineProperties::begin_settings() {
-  masks_url_tokens_ = parse_boolean(project_option(*this, "drom.maskUrlTokens")).value_or(false);
   const auto* const list = dynamic_cast<const PropertyList*>(given_.get());
   std::vector<std::string> all = list ? list->names() : std::vector<std::string>();
   for (const auto& [name, value] : own_) all.push_back(name);
@@ -96,9 +95,8 @@ void EngineProperties::note_if_secret(std::string_view name,
   if (!value || value->size() < kGuessedMin) return;
   for (const std::string& token : path_tokens(*value)) {
     const std::lock_guard lock(notes_mutex_);
-    url_tokens_.emplace(token, name);
     guessed_secrets_.add(token.substr(kTokenShown));
-    if (masks_url_tokens_) named_secrets_.add(token.substr(kTokenShown));
+    named_secrets_.add(token.substr(kTokenShown));
     has_secrets_ = true;
   }
   const bool is_folder = value->starts_with('/') && name.ends_with("PWD");
@@ -121,19 +119,11 @@ void EngineProperties::note_secret_option(const std::string& value) const {
   has_secrets_ = true;
 }
 
-std::string EngineProperties::origin_of_shown_token(const std::string& uri) const {
-  const std::string label = masked_label(uri);
-  const std::lock_guard lock(notes_mutex_);
-  for (const auto& [token, name] : url_tokens_)
-    if (label.find(token) != kNone) return name;
-  return {};
-}
-
 std::optional<std::string> EngineProperties::property(std::string_view key) const {
   const bool setting = !settings_.empty() && key.starts_with("camel.");
   const auto written = setting ? spellings_.find(folded_setting(key)) : spellings_.end();
   std::optional<std::string> value = find(written == spellings_.end() ? key : written->second);
-  if (value && setting) note_read(key);
+  if (value && (setting || key.starts_with("drom."))) note_read(key);
   note_if_secret(key, value);
   return value;
 }

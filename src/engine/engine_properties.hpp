@@ -8,7 +8,6 @@
 #include <set>
 #include <shared_mutex>
 
-#include "config/defaults.hpp"
 #include "config/known_secrets.hpp"
 #include "config/renewal.hpp"
 #include "drom/spi/registry.hpp"
@@ -43,7 +42,6 @@ class EngineProperties final : public PropertySource, public Renewable {
   void note_origins(const std::string& uri, UriOrigins origins) const override;
   UriOrigins origins_of(const std::string& uri) const override;
   void note_secret_option(const std::string& value) const override;
-  KeptDefaults* kept_defaults() const override { return &kept_defaults_; }
 
   bool has_secrets() const { return has_secrets_; }
   bool has_vault_secrets() const { return has_vault_secrets_; }
@@ -51,11 +49,9 @@ class EngineProperties final : public PropertySource, public Renewable {
   // For errors and the log. Masks the secrets of vaults, the values of secret options and of
   // properties with names like `token`, and the tokens in the paths of URLs from properties.
   std::string masked(std::string text) const;
-  // Labels keep their values from release to release, so this masks less: the secrets of vaults,
-  // and inside a URI those of properties. Tokens in paths need drom.maskUrlTokens.
+  // For labels. It masks less, so that they stay stable: the secrets of vaults,
+  // and inside a URI those of properties.
   std::string masked_label(std::string text) const;
-  // The property or variable whose URL has a token that the label of `uri` shows; empty if none.
-  std::string origin_of_shown_token(const std::string& uri) const;
   // A log that masks the secrets. It refers to this object.
   std::shared_ptr<Log> masking(std::shared_ptr<Log> log) const;
   // Masks the problems that were added to `diagnostics` since it was equal to `earlier`.
@@ -74,14 +70,11 @@ class EngineProperties final : public PropertySource, public Renewable {
   const Registry* registry_;
   std::map<std::string, std::string, std::less<>> own_, bean_values_;
   std::vector<std::string> settings_;
-  bool masks_url_tokens_ = false;
-  mutable KeptDefaults kept_defaults_;
   std::map<std::string, std::string> spellings_;  // folded name -> written name
-  mutable std::shared_mutex notes_mutex_;         // guards the next three lines
+  mutable std::shared_mutex notes_mutex_;         // guards the next two lines
   mutable std::set<std::string> read_;
   mutable KnownSecrets named_secrets_, guessed_secrets_;
-  mutable std::map<std::string, std::string> url_tokens_;  // token -> name of its property
-  mutable std::mutex mutex_;                               // guards vaults_, secrets_ and origins_
+  mutable std::mutex mutex_;  // guards vaults_, secrets_ and origins_
   mutable Vaults vaults_;
   mutable KnownSecrets secrets_;
   mutable std::map<std::string, UriOrigins> origins_;

@@ -78,7 +78,6 @@ std::shared_ptr<Guesses> make_guesses(BuildContext& context, const EnginePropert
 
 void set_up_guesses(const ContextSpec& spec, BuildContext& context) {
   Guesses& guesses = Guesses::of(context.env());
-  guesses.read_level(context.properties(), context.diagnostics());
   SampleBoard::of(context).add_for_all(
       &guesses,
       {.read = [&guesses](Samples& out, const Labels&, int) { add_guess_samples(guesses, out); }});

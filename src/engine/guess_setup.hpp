@@ -9,7 +9,7 @@ namespace drom {
 class EngineProperties;
 
 std::shared_ptr<Guesses> make_guesses(BuildContext& context, const EngineProperties& properties);
-// Reads `drom.strict` and each `suppressWarnings`, after templates and kamelets are written out.
+// Reads each `suppressWarnings`, after templates and kamelets are written out.
 void set_up_guesses(const ContextSpec& spec, BuildContext& context);
 
 }  // namespace drom

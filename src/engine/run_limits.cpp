@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include "config/defaults.hpp"
 #include "config/option_value.hpp"
 #include "config/properties.hpp"
 #include "rt/standard_streams.hpp"
@@ -12,23 +11,13 @@ namespace {
 
 constexpr int64_t kRunLimitMax = 1'000'000'000;
 
-// Reading one of Camel's settings ends the warning that it has no effect.
-bool obeys_camel_duration(const EngineProperties& properties) {
-  const auto is_duration = [](const std::string& name) {
-    return folded_setting(name).starts_with(folded_setting("camel.main.durationMax"));
-  };
-  return std::ranges::any_of(properties.settings(), is_duration) &&
-         parse_boolean(project_option(properties, "drom.obeyCamelDuration")).value_or(false);
-}
-
 }  // namespace
 
 RunLimits read_run_limits(const EngineProperties& properties, Diagnostics& problems) {
-  const bool obeys = obeys_camel_duration(properties);
   const auto read = [&](const std::string& what) -> int64_t {
     const std::string own = std::string(kRunLimitPrefix) + "max" + what;
     const std::string of_camel = "camel.main.durationMax" + what;
-    const auto theirs = obeys ? resolved_property(properties, of_camel) : std::nullopt;
+    const auto theirs = resolved_property(properties, of_camel);
     const auto ours = resolved_property(properties, own);
     if (!ours && !theirs) return 0;
     const std::string& text = ours ? *ours : *theirs;

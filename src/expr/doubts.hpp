@@ -5,9 +5,9 @@
 
 namespace drom::expr {
 
-inline constexpr Hazard kNoNumber{Guess::mixed_kinds, "no-number", {}, Certainty::certain};
-inline constexpr Hazard kMissingNumber{Guess::mixed_kinds, "missing-number", {0, 5}};
-inline constexpr Hazard kUnescaped{Guess::literal_text, "unescaped-value", {}, Certainty::certain};
+inline constexpr Hazard kNoNumber{Guess::mixed_kinds, "no-number", Certainty::certain};
+inline constexpr Hazard kMissingNumber{Guess::mixed_kinds, "missing-number"};
+inline constexpr Hazard kUnescaped{Guess::literal_text, "unescaped-value", Certainty::certain};
 
 struct Doubt {
   Hazard rule;

@@ -1,5 +1,5 @@
 // How code says that it has guessed what a route means (docs/guide/guesses.md). The caller keeps its
-// result unless it gets an error, which happens in a strict project. Any thread.
+// result unless it gets an error. Any thread.
 #pragma once
 
 #include <span>
@@ -37,42 +37,35 @@ enum class Guess : uint8_t {
   overtaking_rows,
   changed_value,
   dropped_property,
-  exposed_secret,
 };
 
-// The value of `drom.strict` or `drom.defaults`.
-using Release = std::pair<int, int>;
-
-// An uncertain guess depends on the data, and a right message can meet it. From drom.strict=0.5 on,
-// it fails messages only in tests.
+// A certain guess fails its message. An uncertain one depends on the data, and a right message can
+// meet it, so it only warns.
 enum class Certainty : uint8_t { certain, uncertain };
 
 struct GuessRule {
   std::string_view code;
   std::string_view name;
-  Release strict_from;  // the first level of `drom.strict` at which it is an error
   Certainty certainty = Certainty::certain;
 };
 
 // A rule, or one case of it. A case has the code of its rule, and can be suppressed alone, as
-// RULE/NAME. Whatever is first detected after a release is a case with the next level, so that
-// strict projects keep working. The code that detects a case declares it.
+// RULE/NAME. The code that detects a case declares it.
 struct Hazard {
   // NOLINTNEXTLINE(google-explicit-constructor): a rule stands for all its unnamed cases
-  constexpr Hazard(Guess of, std::string_view case_name = {}, Release strict_level = {},
+  constexpr Hazard(Guess of, std::string_view case_name = {},
                    std::optional<Certainty> own_certainty = {})
-      : rule(of), certainty(own_certainty), name(case_name), strict_from(strict_level) {}
+      : rule(of), certainty(own_certainty), name(case_name) {}
 
   Guess rule;
   std::optional<Certainty> certainty;  // unset: that of the rule
   std::string_view name;               // a literal
-  Release strict_from;                 // the later of this and the rule's counts
 };
 
 std::span<const GuessRule> guess_rules();
 inline const GuessRule& rule_of(Guess guess) { return guess_rules()[static_cast<size_t>(guess)]; }
-// For what is seen at load: `diagnostics.warning(code_of(rule), ...)`. The engine applies
-// `suppressWarnings` and `drom.strict` to such warnings when all routes are built.
+// For what is seen at load: `diagnostics.warning(code_of(rule), ...)`. When all routes are built, the
+// engine makes an error of each such warning that `suppressWarnings` does not name.
 std::string code_of(const Hazard& hazard);
 
 class GuessSink {

@@ -65,7 +65,7 @@ struct Frame {
   Result<void> guessed(const Doubt& doubt) const {
     return guessed(doubt.rule, doubt.what, doubt.cure);
   }
-  // `result`, unless there is a doubt and the project is strict.
+  // `result`, unless there is a guess that fails the message.
   template <class T>
   Result<T> despite(const std::optional<Doubt>& doubt, T result) const {
     if (doubt) [[unlikely]] {

@@ -75,7 +75,7 @@ bool is_set_later(const Exchange& exchange, std::string_view variable) {
 
 [[gnu::cold]] Result<void> report_later(Frame& frame, const std::string& name) {
   return frame.guessed(
-      {Guess::missing_part, "later-variable", {0, 5}},
+      {Guess::missing_part, "later-variable"},
       "the variable '" + name + "' is not set here, since this call gets the message of its action",
       "read ${exchangeProperty.SagaVariables[" + name + "]}");
 }

@@ -1,5 +1,5 @@
 // Reports a value whose unit or zone is guessed when it is read as a time (Guess::unclear_time).
-// An error is that of a strict project. Any thread.
+// An error is that of a guess. Any thread.
 #pragma once
 
 #include "expr/guess.hpp"

@@ -153,8 +153,7 @@ Result<Claimed> read_claimed(Claimed out, const ClaimJob& job) {
 
 // A kill during the route must not take the only copy with it.
 void save_first(Claimed& out, const ClaimJob& job) {
-  if (!out.copy || !job.copies || job.copies->saved == CopyRules::Saved::none) return;
-  if (job.copies->saved == CopyRules::Saved::of_removed_files && !out.version.gone) return;
+  if (!out.copy || !job.copies || !job.copies->saved) return;
   out.copy->complete();
   // The step that reads the stream gets the reason.
   if (!out.copy->whole() || !out.copy->unchanged()) return;
@@ -345,7 +344,7 @@ Result<Finished> finish_copy(const FinishJob& job) {
     return saved.error();
   }
   out.saved = job.copy->path();
-  if (!job.resumes || job.action != FinishJob::Action::keep) job.copy->give_up();
+  if (job.action != FinishJob::Action::keep) job.copy->give_up();
   return out;
 }
 

@@ -38,10 +38,8 @@ struct CopyRules {
   std::string folder;
   uint64_t stream_bytes_max = 0;
   bool always = false;  // also when the server is known to keep its files
-  // Which copies are saved before the route runs.
-  enum class Saved : uint8_t { none, of_removed_files, all };
-  Saved saved = Saved::none;
-  std::string source;  // see LocalCopy::hold()
+  bool saved = false;   // before the route runs
+  std::string source;   // see LocalCopy::hold()
 };
 
 struct ClaimJob {
@@ -103,7 +101,6 @@ struct FinishJob {
   bool handled = false;  // the route has succeeded
   bool gone = false;     // see Version
   bool on_disk = false;  // and not on a server
-  bool resumes = false;  // the next process tries the copy of a failed file again
   // For `remove`, if the file can have a writer.
   enum class Caution : uint8_t { none, keep_open, delay };
   Caution caution = Caution::none;

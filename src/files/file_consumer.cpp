@@ -54,7 +54,7 @@ class FileConsumer final : public Consumer, public Redelivering, public KnowsDue
     return {.poll_max = kPollMax,
             .unsettled_max = kUnsettledMax,
             .overtakes = o_.polling.scheduled,
-            .extended_max = kBatchMax};
+            .block_max = kBatchMax};
   }
   std::string name_of(const Exchange& exchange) const override {
     const auto file = in_flight_.find(exchange.delivery);

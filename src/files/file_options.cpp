@@ -228,11 +228,15 @@ Result<ConsumerOptions> consumer_options(const Config& config, const Site& site,
       config.has("includeHiddenDirs") ? config.flag("includeHiddenDirs") : out.scan.hidden;
   out.body_max = static_cast<size_t>(config.integer("maxBodySize"));
   out.lock = lock_of(config.text("readLock"));
+  // A done file says that its file is complete.
+  if (config.given("doneFileName") && !config.given("readLock"))
+    out.lock = site.server.empty() ? ReadLock::marker_file : ReadLock::none;
   out.check_interval = config.duration("readLockCheckInterval");
   out.min_age = config.duration("readLockMinAge");
   out.min_length = config.integer("readLockMinLength");
   if (out.lock == ReadLock::stable && !config.given("readLockMinLength")) out.min_length = 0;
-  out.delete_delay = config.duration("deleteDelay");
+  if (config.given("deleteDelay") || !(config.given("readLock") || config.given("doneFileName")))
+    out.delete_delay = config.duration("deleteDelay");
   out.where = config.where();
   out.orphan_markers = config.flag("readLockDeleteOrphanLockFiles");
   out.retry_delay = config.duration("retryDelay");

@@ -64,7 +64,6 @@ struct ConsumerOptions : CommonOptions {
   milliseconds retry_delay{1000};
   milliseconds retry_delay_max{60000};
   std::string local_folder;  // for the copies of downloads; "": the default
-  bool saves_downloads = false;
   milliseconds delete_delay{0};
   Location where;
 

@@ -1,25 +1,9 @@
-#include "config/defaults.hpp"
 #include "files/file_endpoint.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/option_sides.hpp"
 
 namespace drom::file {
 namespace {
-
-constexpr LaterDefault kStableFiles{
-    {0, 5},
-    "stable",
-    "A file is taken when it has not changed for readLockCheckInterval, also if it is empty.",
-    "doneFileName"};
-constexpr LaterDefault kMarkedFiles{
-    {0, 5},
-    "true",
-    "A source that moves or deletes its files holds a marker, so two processes never both run one."};
-constexpr LaterDefault kDelayedDeletion{
-    {0, 5},
-    "1m",
-    "With delete=true, a file that can still have a writer is hidden for a minute, and is kept if it grows.",
-    "doneFileName,readLock"};
 
 OptionSpec text(std::string name, std::string doc, std::string example, std::string fallback = {}) {
   return option(std::move(name), OptionType::text, std::move(doc), std::move(fallback),
@@ -140,12 +124,12 @@ void add_outcome(std::vector<OptionSpec>& out) {
            "Whether handled files stay where they are; implies idempotent, so that each is "
            "read once."));
   out.push_back(flag("delete", "Whether handled files are deleted."));
-  out.push_back(with_later(
+  out.push_back(
       number("deleteDelay", OptionType::duration,
              "With delete: how long a handled file that can still have a writer stays under a "
-             "hidden name. If it has grown by then, it is reported and moved to .camel.",
-             "0", "5m"),
-      kDelayedDeletion));
+             "hidden name. If it has grown by then, it is reported and moved to .camel. Unless it "
+             "is written, it is 0 beside readLock or doneFileName.",
+             "1m", "5m"));
   out.push_back(
       text("move",
            "Where a handled file goes: a folder beside it, a path, or a simple expression "
@@ -172,22 +156,21 @@ void add_outcome(std::vector<OptionSpec>& out) {
 }
 
 void add_locking(std::vector<OptionSpec>& out) {
-  out.push_back({.name = "readLock",
-                 .type = OptionType::enumeration,
-                 .doc =
-                     "How to make sure that no other program is using the file: markerFile "
-                     "holds NAME.camelLock beside it, changed takes it at a later poll if size "
-                     "and time have stopped changing, stable also waits for that within one poll "
-                     "and for a known writer, rename tries to rename it, none does nothing.",
-                 .fallback = "markerFile",
-                 .values = {"markerFile", "changed", "stable", "rename", "none"},
-                 .later = &kStableFiles});
-  out.push_back(with_later(
-      flag(
-          "readLockMarkerFile",
-          "Whether NAME.camelLock is held with any readLock, so that processes can share the "
-          "folder. Unless it is written, it does not apply to readLock=none or to files that stay."),
-      kMarkedFiles));
+  out.push_back(
+      {.name = "readLock",
+       .type = OptionType::enumeration,
+       .doc =
+           "How to make sure that no other program is using the file: markerFile "
+           "holds NAME.camelLock beside it, changed takes it at a later poll if size "
+           "and time have stopped changing, stable also waits for that within one poll "
+           "and for a known writer, rename tries to rename it, none does nothing. Beside doneFileName, no file waits unless this is written.",
+       .fallback = "stable",
+       .values = {"markerFile", "changed", "stable", "rename", "none"}});
+  out.push_back(flag(
+      "readLockMarkerFile",
+      "Whether NAME.camelLock is held with any readLock, so that processes can share the "
+      "folder. Unless it is written, it does not apply to readLock=none or to files that stay.",
+      "true"));
   out.push_back(
       number("readLockCheckInterval", OptionType::duration,
              "With readLock=stable or changed: how long size and time must stay unchanged.", "1000",

@@ -17,15 +17,12 @@ constexpr uint64_t kRemoteGuessBytes = uint64_t{1} << 20;
 
 CopyRules plan_copies(const ConsumerOptions& options) {
   const bool named = !options.local_folder.empty();
-  using enum CopyRules::Saved;
-  CopyRules out{.folder = folder_of_copies(options),
-                .stream_bytes_max = named ? UINT64_MAX : options.body_max,
-                .always = named,
-                .saved = options.saves_downloads ? all : of_removed_files,
-                .source = options.uri};
-  // A look-up is finished before its stream is read.
-  if (!options.polling.scheduled && options.noop) out.saved = none;
-  return out;
+  return {.folder = folder_of_copies(options),
+          .stream_bytes_max = named ? UINT64_MAX : options.body_max,
+          .always = named,
+          // A look-up is finished before its stream is read.
+          .saved = options.polling.scheduled || !options.noop,
+          .source = options.uri};
 }
 
 FinishJob::Caution caution_for(const ConsumerOptions& options, const InFlight& file) {
@@ -124,7 +121,6 @@ FinishJob plan_finish(const ConsumerOptions& options, const InFlight& file, Rece
   job.handled = receipt.outcome == Outcome::done;
   job.gone = file.version.gone;
   job.on_disk = options.server.empty();
-  job.resumes = options.saves_downloads;
   job.caution = caution_for(options, file);
   job.opened = file.opened;
   job.copy = file.copy;
@@ -181,12 +177,12 @@ std::string remark_on(const ConsumerOptions& options, const FinishJob& job,
                                          : "");
   out += "it is saved as '" + finished.saved + "'";
   if (job.action == FinishJob::Action::move) return out + " in place of moveFailed";
-  return out + ", and tried again from there" + (job.resumes ? "" : " until this process ends");
+  return out + ", and tried again from there";
 }
 
 void report_taken(const ConsumerOptions& options, const EvalScope& scope) {
-  constexpr Hazard kShared{Guess::unsafe_combination, "shared-file", {0, 5}, Certainty::uncertain};
-  // The message has ended, so a strict project has nothing to refuse.
+  constexpr Hazard kShared{Guess::unsafe_combination, "shared-file", Certainty::uncertain};
+  // The message has ended, so there is nothing to refuse.
   (void)guessed(scope, kShared,
                 "another process has moved or deleted a file while this route had it, so the file "
                 "has probably run twice",

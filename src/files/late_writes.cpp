@@ -13,7 +13,7 @@ constexpr std::chrono::seconds kFirstLookAfter{1};
 constexpr std::chrono::minutes kMovedWatchTime{10};
 constexpr std::chrono::seconds kDeletedWatchTime{30};  // its space on the disk is not yet free
 
-constexpr Hazard kGrownFile{Guess::unsafe_combination, "grown-file", {0, 5}, Certainty::uncertain};
+constexpr Hazard kGrownFile{Guess::unsafe_combination, "grown-file", Certainty::uncertain};
 
 // A larger file of that name can also be the next delivery, which another process has moved there.
 bool has_grown(const Handled& file, const FileInfo& now) {
@@ -129,7 +129,7 @@ async<> LateWrites::look_at(std::vector<Watched> files, bool deletes) {
 }
 
 void LateWrites::report(const Handled& file, const Result<std::string>& kept_as) const {
-  // The message has ended, so a strict project has nothing to refuse.
+  // The message has ended, so there is nothing to refuse.
   (void)guessed(EvalScope{s_.env, "", ""}, kGrownFile,
                 "a file was taken while its writer paused, and has grown after its route",
                 "let the writer rename a complete file, or use doneFileName or a longer "

@@ -35,11 +35,10 @@ async<> SavedCopies::add_to(std::vector<FileInfo>& files, std::string only) {
       const std::string& name = copy->info().name;
       // Another route can read the other files of the folder.
       if (!o_.scan.filter.accepts(name) || (!only.empty() && name != only)) continue;
-      const bool resumes = o_.saves_downloads && copies_.try_emplace(name, copy).second;
+      const bool resumes = copies_.try_emplace(name, copy).second;
       s_.log.warn("file", o_.uri + ": an earlier process has not finished '" + name +
                               "', which is saved as '" + copy->path() + "'; " +
-                              (resumes ? "it is read from there"
-                                       : "handle and remove it, or start with saveDownloads=true"));
+                              (resumes ? "it is read from there" : "the next start reads it"));
     }
   }
   // A saved file goes before the next one of its name.

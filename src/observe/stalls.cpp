@@ -69,7 +69,7 @@ milliseconds Stalls::limit_of(const std::string& route) const {
 
 void Stalls::check_property(const std::string& name, const Location& where, BuildContext& context) {
   std::vector<std::string> known = {std::string(kProperty)};
-  if (!name.starts_with("drom.stall")) return;
+  if (name != kProperty && !name.starts_with(std::string(kProperty) + ".")) return;
   for (const auto& [id, route] : Counters::of(context).routes())
     known.push_back(std::string(kProperty) + "." + id);
   for (const std::string& id : of(context).names_)

@@ -48,7 +48,7 @@ struct Event {
     logged,    // what: a warning or, with flag, an error; or body: a guess
     database,  // what: one that was created on the scratch server `target`
     trouble,   // what: why the trial cannot go on
-    end,       // flag: it has come to rest; number: 1 with drom.proofNeedsEvents
+    end,       // flag: it has come to rest
   };
   Kind kind = Kind::end;
   int64_t place = -1;

@@ -4,7 +4,6 @@
 
 #include <thread>
 
-#include "config/defaults.hpp"
 #include "config/guesses.hpp"
 #include "config/option_value.hpp"
 #include "drom/app.hpp"
@@ -74,13 +73,9 @@ class Life final : private Observer {
     const Result<void> read = result_of(engine(), record_facts(*stage_, engine().context()));
     if (!read) world_.give_up("cannot read what is stored: " + read.error().message());
     if (!world_.trial.baseline)
-      for (std::string& guess :
-           Guesses::of(engine().context().env()).warnings(engine().diagnostics()))
+      for (std::string& guess : Guesses::of(engine().context().env()).warnings())
         world_.record({.kind = Event::Kind::logged, .body = std::move(guess)});
-    const bool needs =
-        parse_boolean(project_option(engine().context().properties(), "drom.proofNeedsEvents"))
-            .value_or(false);
-    world_.record({.kind = Event::Kind::end, .number = needs ? 1 : 0, .flag = rests});
+    world_.record({.kind = Event::Kind::end, .flag = rests});
   }
 
  private:
@@ -160,7 +155,6 @@ class Life final : private Observer {
                                      (was_down ? kDowntime : milliseconds(0)));
     world_.start_clock(*engine().manual_clock(), first);
     app_->registry().bind<TestDoubles>(TestDoubles::kName, stage_);
-    Guesses::of(engine().context().env()).set_test();
     if (scenario_.setup) scenario_.setup(*app_);
     for (const Document& document : scenario_.routes) {
       ContextSpec spec;

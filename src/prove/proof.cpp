@@ -44,11 +44,8 @@ class Campaign {
           "comparing effects: without a fault, nothing is stored or sent that could differ");
     warn_of_actions();
     warn_of_errors();
-    if (const std::string why = why_no_event_ends(); !why.empty()) {
-      const std::string text = "no event reaches its end without a fault: " + why;
-      if (reference.events.back().number == 1) return void(proof.trouble = text);
-      proof.warnings.push_back(text);
-    }
+    if (const std::string why = why_no_event_ends(); !why.empty())
+      return void(proof.trouble = "no event reaches its end without a fault: " + why);
     size_t skipped = 0;
     std::vector<Fault> faults = faults_of(reference, skipped);
     if (!reference.bodies.empty() && std::ranges::none_of(scenario_.steps, &TestStep::sends)) {

@@ -35,7 +35,7 @@ ProcessFunction make_rest_answer(const RestModel& model, const RestOperation& op
   return [pretty, quotes = operation.quotes_text,
           no_content = operation.no_content](Exchange& exchange) {
     Message& message = exchange.message;
-    const Value* const code = http::chosen_status(message.headers);
+    const Value* const code = http::chosen_status(message);
     const int64_t status = code ? code->to_int().value_or(200) : 200;
     if (no_content && status == 200 && is_empty_document(message.body)) {
       message.body = Value();

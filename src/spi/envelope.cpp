@@ -7,7 +7,6 @@
 #include "base/charset.hpp"
 #include "base/hex.hpp"
 #include "base/utf8.hpp"
-#include "config/defaults.hpp"
 #include "expr/guess.hpp"
 #include "generated/header_names.hpp"
 #include "model/record_headers.hpp"
@@ -147,31 +146,21 @@ Result<void> check_members(const Exchange& exchange, const Target& target, const
 }  // namespace
 
 OptionSpec keep_option(std::string doc) {
-  static constexpr LaterDefault kKept{
-      {0, 5}, "true", "A record that is passed on keeps its key, headers and properties."};
-  return {
-      .name = "keepEnvelope",
-      .type = OptionType::boolean,
-      .doc = std::move(doc) + " If it is unset, a loss is reported; false says that it is meant.",
-      .later = &kKept};
-}
-
-Keep read_keep(const Config& config) {
-  return config.has("keepEnvelope") ? Keep(config.flag("keepEnvelope")) : Keep();
+  return {.name = "keepEnvelope",
+          .type = OptionType::boolean,
+          .doc = std::move(doc),
+          .fallback = "true"};
 }
 
 Result<void> check(const Exchange& exchange, const Target& target, const EvalScope& scope) {
-  if (target.keep == false) return {};
+  if (!target.keep) return {};
   if (Result<void> own = check_members(exchange, target, scope); !own) return own;
-  const Parts lost =
-      received_parts(exchange, ~(target.holds | (target.keep ? target.when_kept : 0)));
+  const Parts lost = received_parts(exchange, ~target.holds);
   if (!lost) return {};
   const int first = std::countr_zero(lost);
   return guessed(scope, Guess::dropped_property,
                  "a record is passed on without " + std::string(kPartNames[first]),
-                 target.when_kept >> first & 1
-                     ? "set keepEnvelope=true on the target"
-                     : "this target cannot hold it, so carry it in a header or in the body");
+                 "this target cannot hold it, so carry it in a header or in the body");
 }
 
 const Value* property(const Headers& headers, std::string_view name) {

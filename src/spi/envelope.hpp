@@ -18,21 +18,18 @@ inline constexpr Parts kKey = 1 << 0, kEmptyKey = 1 << 1, kBinaryKey = 1 << 2, k
 inline constexpr Parts kProperties =
     kEncoding | kCorrelationId | kType | kPriority | kExpiration | kAppId;
 
-// The option keepEnvelope. If it is unset, a loss is reported; false says that the loss is meant.
-using Keep = std::optional<bool>;
+// The option keepEnvelope. False says that the loss is meant.
 OptionSpec keep_option(std::string doc);
-Keep read_keep(const Config& config);
 
 struct Target {
-  Parts holds = 0;      // also those that an option of the target sets anew
-  Parts when_kept = 0;  // further ones, with keepEnvelope
-  Keep keep = {};
+  Parts holds = 0;  // also those that an option of the target sets anew
+  bool keep = true;
   bool names_key = false;  // an option gives the key
   // How the items of a list leave, if each is a record.
   enum class Items : uint8_t { no, with_one_envelope, with_their_own } items = Items::no;
 };
 
-// Call it before the send. An error only in a strict project.
+// Call it before the send.
 Result<void> check(const Exchange& exchange, const Target& target, const EvalScope& scope);
 
 // What the source of any broker has received as this property, such as "correlationId"; or null.

@@ -2,23 +2,12 @@
 
 #include <algorithm>
 
-#include "config/defaults.hpp"
 #include "model/header_nature.hpp"
 #include "spi/call_id.hpp"
 #include "spi/trace_context.hpp"
 
 namespace drom {
 namespace {
-
-constexpr LaterDefault kNothingForwarded{
-    {0, 5},
-    "none",
-    "A call does not send the caller's headers on, except the trace, the ids and the body's type."};
-constexpr LaterDefault kNothingReturned{
-    {0, 5},
-    "none",
-    "Steps can read the status and the headers of a response, but they reach neither the route's "
-    "answer nor a later target."};
 
 // The engine derives these for each call, so they belong to the message and not to one request.
 bool identifies_message(std::string_view name) {
@@ -43,16 +32,14 @@ std::vector<OptionSpec> PassedHeaders::options() {
        .type = OptionType::list,
        .doc = "The caller's headers to send on: names, prefixes that end in *, or none. A private "
               "header, such as a credential or If-Match, needs its full name.",
-       .fallback = "*",
-       .example = "Accept-Language,X-Shop-*",
-       .later = &kNothingForwarded},
+       .fallback = "none",
+       .example = "Accept-Language,X-Shop-*"},
       {.name = "returnHeaders",
        .type = OptionType::list,
        .doc = "The headers of the response that stay on the message for the route's caller: names, "
               "prefixes that end in *, or none. Steps can read all of them.",
-       .fallback = "*",
-       .example = "Location,X-RateLimit-*",
-       .later = &kNothingReturned}};
+       .fallback = "none",
+       .example = "Location,X-RateLimit-*"}};
 }
 
 PassedHeaders::PassedHeaders(const Config& config, bool is_proxy)

@@ -43,8 +43,7 @@ void place_errors(Batch& batch, const Step& step, const Scope& scope) {
     if (!exchange.failed()) continue;
     place_error(exchange, scope.route, step.id, ErrorAuthor::engine);
     mask_error(*exchange.error, scope.env);
-    if (is_doubtful(*exchange.error) && scope.env.unknown_errors_are_transient())
-      exchange.error->kind = ErrorKind::transient;
+    if (is_doubtful(*exchange.error)) exchange.error->kind = ErrorKind::transient;
   }
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/lazy_library.hpp"
-#include "config/defaults.hpp"
 #include "config/guesses.hpp"
 #include "config/language_specs.hpp"
 #include "expr/host.hpp"
@@ -80,18 +79,6 @@ void SandboxedExpression::add_options(ConfigSpec& spec) {
         .doc = "The memory of one evaluation, including its input and result.",
         .fallback = "512MB",
         .minimum = 16'000'000}});
-}
-
-OptionSpec SandboxedExpression::keep_types_option() {
-  static constexpr LaterDefault kKept{
-      {0, 5}, "true", "Bytes, times and decimals that a script only copies stay as they are."};
-  return {
-      .name = "keepTypes",
-      .type = OptionType::boolean,
-      .doc =
-          "Bytes, times and decimals that the script only copies leave it as they came. Otherwise bytes and times can become texts, and 10.10 becomes 10.1.",
-      .fallback = "false",
-      .later = &kKept};
 }
 
 bool SandboxedExpression::prepare(std::string_view language, const Config& options,

@@ -17,7 +17,6 @@ class SandboxedExpression : public Expression {
  public:
   // Adds source, resultType, suppressExceptions and the budgets.
   static void add_options(ConfigSpec& spec);
-  static OptionSpec keep_types_option();
 
   SandboxedExpression(std::shared_ptr<Sandbox> sandbox, std::string_view text, ExpressionUse use);
 

@@ -1,7 +1,6 @@
 #include "sql/beans.hpp"
 
 #include "base/lazy_library.hpp"
-#include "config/defaults.hpp"
 #include "rt/virtual_time.hpp"
 #include "spi/placement.hpp"
 #include "spi/test_doubles.hpp"
@@ -16,16 +15,6 @@
 namespace drom::sql {
 namespace {
 
-constexpr LaterDefault kCleanSessions{
-    {0, 5},
-    "true",
-    "Settings, variables, temporary tables and locks that a route leaves in a connection end with their transaction."};
-
-// Whoever writes `resetSessions: false` wants the state to stay.
-bool cleans_sessions(const Config& config, std::optional<bool> resets = std::nullopt) {
-  return config.flag("cleanSessions") && (config.given("cleanSessions") || resets.value_or(true));
-}
-
 std::vector<OptionSpec> common_bean_options() {
   return {
       {.name = "cleanSessions",
@@ -33,8 +22,7 @@ std::vector<OptionSpec> common_bean_options() {
        .doc =
            "Whether the settings, variables, temporary tables and locks that a route leaves in a "
            "connection end with their transaction, also those of a function or procedure.",
-       .fallback = "false",
-       .later = &kCleanSessions},
+       .fallback = "true"},
       {.name = "acquireTimeout",
        .type = OptionType::duration,
        .doc =
@@ -83,12 +71,6 @@ std::vector<OptionSpec> server_bean_options() {
        .fallback = "60s",
        .minimum = 1,
        .maximum = 86'400'000},
-      {.name = "resetSessions",
-       .type = OptionType::boolean,
-       .doc =
-           "Prefer cleanSessions. True closes a connection after a statement whose text can leave "
-           "state in it. False keeps all state without a warning, also the session context of SQL "
-           "Server."},
   };
   credentials::add_option(out);
   return out;
@@ -156,7 +138,7 @@ SqliteOptions common_options(const std::string& name, const std::string& file, c
   options.confined = TestDoubles::of(context) && TestDoubles::of(context)->confines();
   options.init = init_of(config, context, file);
   options.creates = context.will_start();
-  options.cleans_sessions = cleans_sessions(config);
+  options.cleans_sessions = config.flag("cleanSessions");
   if (Checkup::of(context)) {
     options.file = sqlite_copy_of(file, name, context);
     options.confined = true;
@@ -396,9 +378,7 @@ void read_server_options(const std::string& name, const Config& config, BuildCon
   options.statement_timeout_given = config.given("statementTimeout");
   options.statements_max = static_cast<size_t>(config.integer("statements"));
   options.init = init_of(config, context, "");
-  if (config.given("resetSessions")) options.reset_sessions = config.flag("resetSessions");
-  options.cleans_sessions = cleans_sessions(config, options.reset_sessions);
-  if (options.cleans_sessions) options.reset_sessions.reset();
+  options.cleans_sessions = config.flag("cleanSessions");
 }
 
 void bind_database(const std::string& name, std::shared_ptr<Database> database,

@@ -17,8 +17,8 @@ struct ValueChange {
 std::optional<ValueChange> change_as_local_time(const Command& command, const Value& value,
                                                 const SessionZone* zone);
 
-// Tells the origin of the command, if it has one. Call it before the command is sent; the result is an
-// error in a strict project.
+// Tells the origin of the command, if it has one. Call it before the command is sent; an error is that
+// of the guess.
 Result<void> report_change(const Command& command, ValueChange change);
 
 }  // namespace drom::sql

@@ -95,9 +95,8 @@ class Driver : public Database {
   virtual std::vector<Error> warnings() const { return {}; }
   // Whether a transaction at the default level fails to write a row that has changed since it began.
   virtual bool keeps_snapshots() const { return false; }
-  virtual std::optional<bool> resets_sessions() const { return {}; }  // the option, if it is given
-  virtual bool cleans_sessions() const { return false; }              // the option
-  virtual void add_own_table(std::string_view /*table*/) {}           // see own_tables.hpp
+  virtual bool cleans_sessions() const { return false; }     // the option
+  virtual void add_own_table(std::string_view /*table*/) {}  // see own_tables.hpp
   // Another database of the server, with one connection and not yet open. Null if there is none.
   virtual std::shared_ptr<Database> sibling(const std::string& /*database*/) const { return {}; }
   // Before open(), if several shards use the data source: each takes a part of the pool.

@@ -23,7 +23,6 @@ struct ServerOptions {
   size_t statements_max = 256;
   std::string init;          // a script run at open; may be empty
   credentials::Login login;  // if it changes, it wins over the user and password of the driver
-  std::optional<bool> reset_sessions;
   bool cleans_sessions = false;
   bool connect_timeout_given = false;
   bool statement_timeout_given = false;  // by the option or the url

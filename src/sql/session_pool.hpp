@@ -234,15 +234,7 @@ class PooledDriver : public Driver {
     core_->server_limit.join(seat, name());
     logs_warnings_ = seat.home();
   }
-  std::vector<Error> warnings() const final {
-    std::vector<Error> out = core_->options.warnings;
-    if (behind_pooler() && resets_sessions().value_or(false))
-      out.emplace_back(
-          ErrorKind::config, "resetSessions cannot end the sessions of a pooler",
-          "let the statements keep their state to the transaction, or connect directly");
-    return out;
-  }
-  std::optional<bool> resets_sessions() const final { return core_->options.reset_sessions; }
+  std::vector<Error> warnings() const final { return core_->options.warnings; }
   bool cleans_sessions() const final { return core_->options.cleans_sessions; }
   void add_own_table(std::string_view table) final { core_->options.own_tables->add(table); }
 

@@ -6,7 +6,6 @@
 #include <filesystem>
 
 #include "app/property_files.hpp"
-#include "config/defaults.hpp"
 #include "config/guesses.hpp"
 #include "config/secrets.hpp"
 #include "net/http/client/status_error.hpp"
@@ -93,18 +92,7 @@ void MockScript::answer(Exchange& exchange) const {
 }
 
 std::vector<std::pair<std::string, std::string>> TestFile::properties() const {
-  const std::filesystem::path own = std::filesystem::absolute(name()).parent_path();
-  std::vector<std::string> folders;
-  for (const std::string& routes : texts(root_.find("routes")))
-    folders.push_back((own / routes).parent_path().string());
-  folders.insert(folders.end(), {own.string(), "."});
-  Diagnostics ignored;  // `drom validate` reports them
   std::vector<std::pair<std::string, std::string>> out;
-  const auto project = read_properties({}, folders, ignored);
-  std::vector<std::string_view> taken = {Guesses::kStrictProperty, kDefaultsProperty};
-  for (const OptionSpec& option : project_spec().options) taken.push_back(option.name);
-  for (const std::string_view name : taken)
-    if (const auto value = resolved_property(*project, name)) out.emplace_back(name, *value);
   for (const YamlEntry& entry : entries(root_.find("properties")))
     out.emplace_back(entry.name, entry.value.text);
   return out;

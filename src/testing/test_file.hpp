@@ -61,7 +61,6 @@ class TestFile {
   const std::vector<YamlNode>& tests() const { return root_.find("tests")->items; }
   const YamlNode& root() const { return root_; }
   const std::string& name() const { return *file_; }
-  // Its `properties`, after the strict level and the defaults of the project whose routes it tests.
   std::vector<std::pair<std::string, std::string>> properties() const;
 
   bool check(const YamlNode& node, TestPart part, const std::string& what);

@@ -56,7 +56,7 @@ class TestRun {
     engine.stop_now();
     board.remove(story_);
     coverage.add(board.places(), story_.ran());
-    result_.guesses = Guesses::of(engine.context().env()).warnings(engine.diagnostics());
+    result_.guesses = Guesses::of(engine.context().env()).warnings();
     if (result_.passed()) return;
     const text_test::Mask& mask = Places::of(engine.context()).mask;
     std::ranges::move(story_.shown(mask), std::back_inserter(result_.notes));
@@ -114,7 +114,6 @@ class TestRun {
     options.stub_schemes = texts(file_.root().find("stub"));
     std::ranges::copy(setting_.stubs, std::back_inserter(options.stub_schemes));
     app_ = std::make_unique<App>(std::move(options));
-    Guesses::of(app_->engine().context().env()).set_test();
     mocks_ =
         std::make_shared<text_test::TestMocks>(file_, test_, app_->engine().context(), mock_names);
     mocks_->outside = setting_.outside;

@@ -26,8 +26,6 @@ enum class OptionType : uint8_t {
 // Where an option of an endpoint has an effect: in `from`, in `to`, or in both.
 enum class OptionSide : uint8_t { undeclared, source, target, both };
 
-struct LaterDefault;  // src/config/defaults.hpp
-
 struct OptionSpec {
   std::string name = {};  // Camel's name
   OptionType type = OptionType::text;
@@ -41,7 +39,6 @@ struct OptionSpec {
   int64_t minimum = INT64_MIN;  // integer, size, duration (ms)
   int64_t maximum = INT64_MAX;
   OptionSide side = OptionSide::undeclared;  // endpoints only
-  const LaterDefault* later = nullptr;       // replaces `fallback` under drom.defaults
 };
 
 // An unsupported option of the Camel component, and its replacement.

@@ -38,8 +38,6 @@ class EvalEnv {
   virtual GuessSink* guess_sink() const { return nullptr; }
   struct OwnCode;  // internal to the engine
   virtual OwnCode* own_code() const { return nullptr; }
-  // The property drom.unknownErrors is `transient`.
-  virtual bool unknown_errors_are_transient() const { return false; }
 };
 
 struct EvalScope {

@@ -57,7 +57,7 @@ struct ConsumerTraits {
   // Where a route waits only for statements, messages without a key run one after the other, unless
   // in_flight_option is written.
   bool orders_keyless = false;
-  size_t extended_max = 1;  // replaces `together_max`, if larger, with drom.extendedBatches
+  size_t block_max = 1;  // replaces `together_max`, if larger, for a block with `batch`
 };
 
 class Consumer {

@@ -148,7 +148,6 @@ int eval(const EvalOptions& options) {
     if (!one.refused) std::fputs(one.render().c_str(), stderr);
   });
   const bool wrong_before = problems.has_errors();
-  guesses.read_level(*properties, problems);
   guesses.judge(problems);
   std::fputs(problems.render().c_str(), stderr);
   if (problems.has_errors() && !wrong_before) return kConfig;

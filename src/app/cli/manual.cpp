@@ -6,7 +6,6 @@
 #include "app/cli/manual_search.hpp"
 #include "base/letter_case.hpp"
 #include "base/text.hpp"
-#include "config/defaults.hpp"
 #include "config/error_codes.hpp"
 #include "dsl/reference.hpp"
 
@@ -167,12 +166,6 @@ std::vector<Topic> manual_topics(const Registry& registry) {
     add_options(spec, "the " + std::string(entry.kind_name()) + " " + spec.name, out);
   }
   for (const ManualPage& page : recipe_pages()) out.push_back(recipe_topic(page));
-  for (const OptionSpec& option : project_spec().options)
-    out.push_back({"option",
-                   {option.name},
-                   {},
-                   {},
-                   "Of the project:\n" + reference_option_text(project_spec(), option)});
   for (const ManualPage& page : guide_pages()) out.push_back(guide_topic(page));
   for (const ManualPage& page : table_pages()) {
     std::string_view header;

@@ -6,7 +6,6 @@
 namespace drom::cli {
 
 // One line for each step that can get another result than in `release`, with its place.
-void print_upgrade_hints(const std::vector<std::string>& files, const Registry& registry,
-                         std::string_view release);
+void print_upgrade_hints(const std::vector<std::string>& files, const Registry& registry);
 
 }  // namespace drom::cli

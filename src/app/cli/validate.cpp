@@ -1,5 +1,3 @@
-#include <unistd.h>
-
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <filesystem>
@@ -7,8 +5,6 @@
 #include "app/cli/common.hpp"
 #include "app/cli/upgrade_hints.hpp"
 #include "app/summary.hpp"
-#include "config/defaults.hpp"
-#include "config/renewal.hpp"
 #include "config/slow_ways.hpp"
 #include "engine/catalog/catalog_names.hpp"
 #include "engine/inside.hpp"
@@ -21,7 +17,6 @@ struct ValidateOptions {
   bool each = false;
   bool verbose = false;
   bool explain = false;
-  bool defaults = false;
   size_t threads = 1;
   std::string upgrade_from;
 };
@@ -59,19 +54,6 @@ void survey(const std::vector<std::string>& files, const Inputs& inputs, Summary
   summary.add(files, app.engine().diagnostics());
 }
 
-// Scripts that were written before drom.defaults get the output that they know.
-void print_kept_defaults(const PropertySource& properties, bool in_full) {
-  const std::vector<std::string> kept = Renewable::of(properties)->kept_defaults()->paragraphs();
-  if (in_full) {
-    for (const std::string& one : kept) std::fputs(one.c_str(), stdout);
-    if (kept.empty()) std::puts("A higher drom.defaults would change nothing.");
-  } else if (!kept.empty() && (isatty(STDERR_FILENO) || properties.property(kDefaultsProperty))) {
-    std::fprintf(stderr,
-                 "note: a higher drom.defaults would change %zu options; --defaults lists them\n",
-                 kept.size());
-  }
-}
-
 int validate(const ValidateOptions& options) {
   Inputs inputs;
   int exit_code = read_inputs(options.files, inputs);
@@ -94,9 +76,7 @@ int validate(const ValidateOptions& options) {
       std::printf("%s\n", route.text().c_str());
   if (loaded && options.explain) std::fputs(EngineInside{app->engine()}.plans().c_str(), stdout);
   if (loaded && options.verbose) std::fputs(slow.text.c_str(), stdout);
-  if (loaded) print_kept_defaults(app->engine().context().properties(), options.defaults);
-  if (loaded && !options.upgrade_from.empty())
-    print_upgrade_hints(inputs.files, app->registry(), options.upgrade_from);
+  if (loaded && !options.upgrade_from.empty()) print_upgrade_hints(inputs.files, app->registry());
   const bool folder = std::ranges::any_of(options.files.files, [](const std::string& name) {
     std::error_code ignored;
     return std::filesystem::is_directory(name, ignored);
@@ -124,12 +104,9 @@ void add_validate(CLI::App& app, int& exit_code) {
   verb->add_flag("--explain", options->explain,
                  "Also prints how each route runs, and what keeps it from running faster")
       ->excludes("--each");
-  verb->add_flag("--defaults", options->defaults,
-                 "Also prints what a higher drom.defaults would change, and where")
-      ->excludes("--each");
   verb->add_option("--upgrade-from", options->upgrade_from,
                    "Also prints the steps that can get another result than in this release")
-      ->check(CLI::IsMember({"0.1.0", "0.2.0", "0.3.0", "0.4.0"}))
+      ->check(CLI::IsMember({"0.5.0"}))
       ->excludes("--each");
   add_threads_option(*verb, options->threads,
                      "Also prints on how many of these threads each route would run, and why");

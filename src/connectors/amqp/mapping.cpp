@@ -243,7 +243,7 @@ Result<void> write_qos(const Exchange& exchange, const MappingOptions& options, 
   out.durable = options.persistent;
   out.priority = options.priority;
   int64_t life_ms = options.time_to_live.count();
-  if (options.keeps_envelope == true) {
+  if (options.keeps_envelope) {
     const Headers& headers = exchange.message.headers;
     if (const Value* const priority = envelope::property(headers, "priority"))
       out.priority =
@@ -314,7 +314,7 @@ Result<WireMessage> to_wire(const Exchange& exchange, const Destination& to,
     return Error(ErrorKind::data, "the exchange has no body, and allowNullBody is false");
   const auto text = [&](std::string_view name, std::string_view property = {}) {
     const Value* header = own_header(exchange, name);
-    if (!header && !property.empty() && options.keeps_envelope == true)
+    if (!header && !property.empty() && options.keeps_envelope)
       header = envelope::property(message.headers, property);
     return header ? valid_text(header->to_text()) : std::string();
   };
@@ -360,29 +360,16 @@ Result<WireMessage> to_wire(const Exchange& exchange, const Destination& to,
 Result<void> check_losses(const Exchange& exchange, const MappingOptions& options,
                           const EvalScope& scope) {
   using namespace envelope;
-  const auto number = [&](const char* name, int64_t otherwise) {
-    const Value* const header = own_header(exchange, name);
-    return header ? header->to_int().value_or(otherwise) : otherwise;
-  };
   constexpr int64_t kUsualPriority = 4;
-  const bool has_qos = (options.priority == kUsualPriority &&
-                        number("JMSPriority", kUsualPriority) != kUsualPriority) ||
-                       (options.time_to_live.count() <= 0 && !options.no_time_to_live &&
-                        number("JMSExpiration", 0) > 0);
-  if (has_qos && !options.preserve_qos && !options.keeps_envelope &&
-      exchange.pattern == ExchangePattern::in_only)
-    return guessed(scope, Guess::dropped_property,
-                   "a message is sent without the priority or the expiration of its JMS headers",
-                   "set keepEnvelope=true on the target");
   const Parts set = (own_header(exchange, "JMSCorrelationID") ? kCorrelationId : 0) |
                     (own_header(exchange, "JMSType") ? kType : 0) |
                     (options.priority != kUsualPriority ? kPriority : 0) |
                     (options.time_to_live.count() > 0 ? kExpiration : 0);
-  return envelope::check(exchange,
-                         {.holds = set | kKey | kTombstone | kEmptyHeader | kEncoding,
-                          .when_kept = kProperties & ~kAppId,
-                          .keep = options.keeps_envelope},
-                         scope);
+  return envelope::check(
+      exchange,
+      {.holds = set | kKey | kTombstone | kEmptyHeader | kEncoding | (kProperties & ~kAppId),
+       .keep = options.keeps_envelope},
+      scope);
 }
 
 Result<Message> from_wire(WireMessage& wire, const std::string& destination,

@@ -96,8 +96,8 @@ MappingOptions read_mapping(const Config& config) {
   out.annotations_as_headers = config.flag("includeAmqpAnnotations");
   out.null_body = config.flag("allowNullBody");
   out.group_by_key = config.flag("groupByKey");
-  out.keeps_envelope = envelope::read_keep(config);
-  out.preserve_qos = config.flag("preserveMessageQos") || out.keeps_envelope == true;
+  out.keeps_envelope = config.flag("keepEnvelope");
+  out.preserve_qos = config.flag("preserveMessageQos") || out.keeps_envelope;
   if (config.has("contentEncoding")) out.content_encoding = config.text("contentEncoding");
   out.no_time_to_live = config.flag("disableTimeToLive");
   if (config.has("deliveryDelay")) out.delay = config.duration("deliveryDelay");

@@ -44,7 +44,7 @@ struct MappingOptions {
   milliseconds delay{0};
   bool preserve_qos = false;
   bool no_time_to_live = false;
-  std::optional<bool> keeps_envelope;
+  bool keeps_envelope = true;
   std::optional<std::string> content_encoding;
 };
 

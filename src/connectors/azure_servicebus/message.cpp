@@ -42,7 +42,7 @@ struct Settings {
   }
   Value kept(std::string_view name) const {
     if (!is_among(name, {"correlationId", "subject", "replyTo", "timeToLive"}) ||
-        envelope::read_keep(options.config) != true)
+        !options.config.flag("keepEnvelope"))
       return {};
     const Headers& headers = exchange.message.headers;
     // The reply address of another kind of broker means nothing here.
@@ -159,9 +159,8 @@ Result<void> check_losses(const Exchange& exchange, const Options& options,
                     (wire.subject.empty() ? 0 : kType) | (wire.ttl_ms == 0 ? 0 : kExpiration) |
                     (wire.group_id.empty() && wire.annotations.items.empty() ? 0 : kKey);
   return check(exchange,
-               {.holds = set | kEncoding | kEmptyHeader,
-                .when_kept = kCorrelationId | kType | kExpiration,
-                .keep = read_keep(options.config),
+               {.holds = set | kEncoding | kEmptyHeader | (kCorrelationId | kType | kExpiration),
+                .keep = options.config.flag("keepEnvelope"),
                 .items = Target::Items::with_one_envelope},
                scope);
 }

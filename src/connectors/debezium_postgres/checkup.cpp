@@ -55,7 +55,7 @@ std::optional<Error> slot_gap(const Options& options, const SlotFacts& facts) {
   return gap_error(options, facts, facts.gap(), facts.is_unusable());
 }
 
-// As at the start, `drom.strict` and `suppressWarnings` apply.
+// As at the start, `suppressWarnings` applies.
 void check_adoption(const EvalEnv& env, const Options& options, const SlotFacts& facts,
                     Findings& out) {
   const std::optional<Error> doubt = adoption(options, facts);

@@ -30,7 +30,7 @@ Error stream_error(const Options& options, Error error);
 
 // The warning if only the default name leads to a slot that somebody else has made.
 std::optional<Error> adoption(const Options& options, const SlotFacts& facts);
-// Reports that as a guess, which fails in a strict project.
+// Reports that as a guess.
 Result<void> allow_adoption(const EvalEnv& env, const Options& options, const SlotFacts& facts);
 // Whether the route may stream from this server. It changes nothing.
 async<Result<void>> check_server(sql::Database& database, const EvalEnv& env, Log& log,

@@ -58,8 +58,7 @@ class Workers final : public Producer {
       idle_.push_back(std::move(*taken));
       if (worker.has_answered_again())
         if (Result<void> allowed = guessed(
-                scope.eval(),
-                {Guess::shadowed_value, "second-answer", {0, 5}, Certainty::uncertain},
+                scope.eval(), {Guess::shadowed_value, "second-answer", Certainty::uncertain},
                 "the worker has answered an earlier message twice, and that has got the first answer",
                 "if it prints its request, write that to standard error");
             !allowed)

@@ -103,7 +103,7 @@ Result<void> doubt_end(const EvalScope& scope, const std::string& why, std::stri
 
 // The API itself says that the list goes on.
 Result<void> report_loss(const EvalScope& scope, const std::string& why, std::string_view cure) {
-  return guessed(scope, {Guess::no_match, "list-goes-on", {}, Certainty::certain},
+  return guessed(scope, {Guess::no_match, "list-goes-on", Certainty::certain},
                  "paging has ended early: " + why, cure);
 }
 
@@ -208,7 +208,7 @@ Result<void> PageWalk::parse(Exchange& answer, const EvalScope& scope) const {
     return Error(ErrorKind::transient,
                  "the answer is empty, although the page before has led to it",
                  "read the list again; an API says that it has no items with `[]` or with 204");
-  return guessed(scope, {Guess::no_match, "empty-answer", {}, Certainty::certain},
+  return guessed(scope, {Guess::no_match, "empty-answer", Certainty::certain},
                  "a page is an empty answer, so the list ends there and can be incomplete",
                  "an API says that it has no items with `[]` or with 204");
 }
@@ -292,7 +292,7 @@ Result<void> PageWalk::check_end(const Exchange& answer, const List& items, cons
                  "name the API's way of paging in `by`, also if it is `link`");
   Result<void> rest = check_rest(answer, items, outlook, scope);
   if (!rest || !misses_next(items, signs)) return rest;
-  return guessed(scope, {Guess::no_match, "next-names-no-field", {0, 5}},
+  return guessed(scope, {Guess::no_match, "next-names-no-field"},
                  "paging can have ended early: the first page has no field of the name in `next`",
                  cure);
 }

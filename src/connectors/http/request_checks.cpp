@@ -7,7 +7,7 @@
 namespace drom::http {
 namespace {
 
-constexpr Hazard kUnsentBody{Guess::lossy_conversion, "unsent-body", {}, Certainty::certain};
+constexpr Hazard kUnsentBody{Guess::lossy_conversion, "unsent-body", Certainty::certain};
 
 // Routes often mean one GET or POST for all their calls, so only the other methods count.
 bool uses_call_header(const ProducerOptions& options, const Outgoing& out, std::string_view name) {

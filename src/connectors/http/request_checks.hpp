@@ -18,7 +18,7 @@ class RequestChecks : public ChecksHeaders {
   RequestChecks(const ProducerOptions& options, BuildContext& context);
   virtual const ProducerOptions& request_options() const = 0;
 
-  // begin_request() with the type that fits the body. Errors: also the guesses of a strict project.
+  // begin_request() with the type that fits the body. Errors: also those of guesses.
   Result<Outgoing> checked_request(Exchange& exchange, Scope& scope) const;
 
  private:

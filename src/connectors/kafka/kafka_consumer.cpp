@@ -207,7 +207,7 @@ class KafkaConsumer final : public Consumer,
     BodyReader reader;
     for (const PartitionWindow::Taken& one : taken) {
       Exchange& exchange = batch.emplace_back();
-      fill(exchange, record_of(one), reader, options_.keeps_envelope == true);
+      fill(exchange, record_of(one), reader, options_.keeps_envelope);
       exchange.delivery = one.handle;
       exchange.redelivered = subscription_.may_have_run(one.partition, record_of(one));
       // Records without a key are ordered by partition if they can run at once or in a batch.
@@ -245,7 +245,7 @@ class KafkaConsumer final : public Consumer,
     List bodies, keys, records;
     bool keyed = false;
     const bool describes = options_.record_metadata || options_.serde;  // ids can be in headers
-    const bool keeps = options_.keeps_envelope == true;
+    const bool keeps = options_.keeps_envelope;
     const auto members = std::make_shared<GroupedMessages>();
     members->form = keeps ? GroupedMessages::Form::records : GroupedMessages::Form::bodies;
     std::vector<uint64_t> handles;
@@ -262,8 +262,7 @@ class KafkaConsumer final : public Consumer,
       } else {
         bodies.push_back(reader.read(record));
       }
-      if (!members->headers_differ && options_.keeps_envelope != false)
-        members->headers_differ = has_own_headers(record);
+      if (keeps && !members->headers_differ) members->headers_differ = has_own_headers(record);
       keys.push_back(key_value_of(record));
       keyed = keyed || record.key;
       if (describes) records.push_back(describe(record));

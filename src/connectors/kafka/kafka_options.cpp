@@ -268,7 +268,7 @@ Result<void> read_consumer(const Reader& r, const Config& config, Options& out) 
   const auto records = static_cast<size_t>(config.integer("maxPollRecords"));
   if (records > 0) out.poll_max = records;
   out.batching = config.flag("batching");
-  out.keeps_envelope = envelope::read_keep(config);
+  out.keeps_envelope = config.flag("keepEnvelope");
   out.batch_wait = config.duration("batchingIntervalMs");
   out.poll_timeout = std::max(config.duration("pollTimeoutMs"), milliseconds(1));
   out.policy.stop_at_failure = config.flag("breakOnFirstError");
@@ -306,7 +306,7 @@ Result<void> read_producer(const Reader& r, const Config& config, const Delivery
   out.topic = config.expression("overrideTopic");
   out.timestamp = config.expression("overrideTimestamp");
   if (out.assigned.size() == 1) out.fixed_partition = out.assigned.front();
-  out.keeps_envelope = envelope::read_keep(config);
+  out.keeps_envelope = config.flag("keepEnvelope");
   out.record_metadata = config.flag("recordMetadata");
   out.empty_for_null = config.text("nullBody") == "empty";
   out.defers = !config.given("transacted") || config.flag("transacted");

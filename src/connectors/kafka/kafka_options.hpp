@@ -59,7 +59,7 @@ struct Options {
   Settings serde_settings;
   std::shared_ptr<const Renewals> renewals;  // null before read_renewals()
   std::shared_ptr<Serde> serde;              // null: keys and values are plain
-  std::optional<bool> keeps_envelope;
+  bool keeps_envelope = true;
 
   // Consumer.
   std::string group;

@@ -36,7 +36,7 @@ Result<void> check_losses(const Exchange& exchange, const Options& target, const
   using namespace envelope;
   const List* const list = exchange.message.body.as_list();
   if (list && list->empty() && exchange.message.headers.find(kOffset) &&
-      !grouped_bodies(exchange) && target.keeps_envelope != false)
+      !grouped_bodies(exchange) && target.keeps_envelope)
     return guessed(scope, Guess::dropped_property,
                    "the body of a record is an empty list, so no record is sent",
                    "`marshal` it to send one record, or `split` it to send its items");
@@ -78,7 +78,7 @@ Result<Sender::Place> Sender::place_of(const Exchange& exchange, const Options& 
         record_time_ms(target.timestamp->evaluate(exchange, scope.eval()), target.uri);
     if (!time_ms) return time_ms.error();
     out.time_ms = *time_ms;
-  } else if (target.keeps_envelope == true) {
+  } else if (target.keeps_envelope) {
     out.time_ms = received_time_ms(exchange.message.headers);
   }
   if (target.key) {

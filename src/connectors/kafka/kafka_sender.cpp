@@ -132,7 +132,7 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
       } else {
         const Message item = members->item(message->headers, at).message;
         own = to_headers(item);
-        if (target.keeps_envelope == true && !target.timestamp)
+        if (target.keeps_envelope && !target.timestamp)
           part.time_ms = received_time_ms(item.headers);
         if (!own) own.reset(rd_kafka_headers_new(0));
       }

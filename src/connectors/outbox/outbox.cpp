@@ -86,7 +86,6 @@ class OutboxEndpoint final : public Endpoint,
       place_relay();
       TenantSources& sources = TenantSources::of(context_);
       sources.routes.emplace(context_.route_id(), options_.tenants.own_keys);
-      if (options_.tenants.keeps) sources.keeping.emplace(context_.route_id());
       if (options_.tenants.own_sql) sources.data_sources.insert(services_.database.name());
       outbox::add_tenant_store(context_, services_, options_, std::string(context_.route_id()));
       return outbox::failing_once(outbox::make_consumer(services_, options_), uri(), context_);
@@ -242,12 +241,9 @@ Result<void> read_mode(const Config& config, OutboxOptions& options) {
 }
 
 Result<void> read_tenants(const Config& config, OutboxOptions& options) {
-  options.tenants = {config.text("tenants"),
-                     config.text("tenantQuery"),
-                     config.text("tenantKind") == "database",
-                     config.text("tenantScope") != "none",
-                     config.text("tenantScope") == "all",
-                     config.flag("keepTenant")};
+  options.tenants = {config.text("tenants"), config.text("tenantQuery"),
+                     config.text("tenantKind") == "database", config.text("tenantScope") != "none",
+                     config.text("tenantScope") == "all"};
   if (!options.tenants && !config.given("tenantKind") && !config.given("tenantScope")) return {};
   // A transaction stays in one database.
   if (options.tenants.databases && !config.given("tenantScope")) options.tenants.own_sql = false;
@@ -290,7 +286,7 @@ Result<OutboxOptions> read_options(const Config& config) {
   options.time_to_live = config.expression("timeToLive");
   options.payload = config.expression("payload");
   options.headers = config.list("headers");
-  options.keeps_envelope = envelope::read_keep(config);
+  options.keeps_envelope = config.flag("keepEnvelope");
   options.policy = relay_policy(config);
   Result<std::optional<ForeignTable>> foreign = foreign_table(config, options.table);
   if (!foreign) return std::move(foreign.error());

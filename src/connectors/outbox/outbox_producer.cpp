@@ -76,7 +76,7 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
         clock_(services.clock),
         services_(services),
         options_(options),
-        filter_(options.headers, options.keeps_envelope == true),
+        filter_(options.headers, options.keeps_envelope),
         channel_(wake_channel(options.table)) {}
 
   // All routes wait for this, so it leaves a slot that takes long to the relay or the first message.
@@ -248,10 +248,10 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
 
   Result<sql::Command> row(const Exchange& exchange, const Scope& scope) {
     const EvalScope eval = scope.eval();
-    const envelope::Target table{.holds = ~(envelope::kProperties | envelope::kEmptyKey),
-                                 .when_kept = envelope::kProperties,
-                                 .keep = options_.keeps_envelope,
-                                 .names_key = options_.key != nullptr};
+    const envelope::Target table{
+        .holds = ~(envelope::kProperties | envelope::kEmptyKey) | (envelope::kProperties),
+        .keep = options_.keeps_envelope,
+        .names_key = options_.key != nullptr};
     if (!options_.payload)
       if (Result<void> kept = envelope::check(exchange, table, eval); !kept) return kept.error();
     Value key(exchange.key), type, event_id, delay, time_to_live, payload;

@@ -1,5 +1,4 @@
 // The options of `outbox:`, as the reference shows them.
-#include "config/defaults.hpp"
 #include "connectors/outbox/options.hpp"
 #include "drom/config/config.hpp"
 #include "spi/envelope.hpp"
@@ -7,19 +6,6 @@
 
 namespace drom::outbox {
 namespace {
-
-constexpr LaterDefault kWholeTenantScope{
-    {0, 5},
-    "all",
-    "With `tenants`, keys belong to the tenant and statements run in its schema; with tenantKind=database only the first holds. Keys that were stored without a tenant are not found.",
-    {},
-    "tenants,tenantQuery"};
-constexpr LaterDefault kKeepTenant{
-    {0, 5},
-    "true",
-    "With `tenants`, the tenant also reaches polled queries and the routes of a further outbox.",
-    {},
-    "tenants,tenantQuery"};
 
 std::vector<OptionSpec> common_part() {
   return {
@@ -158,17 +144,11 @@ std::vector<OptionSpec> tenant_part() {
        .values = {"schema", "database"}},
       {.name = "tenantScope",
        .type = OptionType::enumeration,
-       .doc = "keys: the keys of sagas, durable queues, timers, groups and inboxes belong to the "
-              "tenant of the event. all: `sql:` steps of this data source also run in its schema.",
-       .fallback = "none",
-       .values = {"none", "keys", "all"},
-       .later = &kWholeTenantScope},
-      {.name = "keepTenant",
-       .type = OptionType::boolean,
-       .doc = "Whether tenantScope also holds for the queries of `poll` and `pollEnrich`, and for "
-              "the routes of an outbox that the message is written to.",
-       .fallback = "false",
-       .later = &kKeepTenant},
+       .doc =
+           "keys: the keys of sagas, durable queues, timers, groups and inboxes belong to the "
+           "tenant of the event. all: `sql:` steps of this data source also run in its schema; with tenantKind=database, the default is keys.",
+       .fallback = "all",
+       .values = {"none", "keys", "all"}},
   };
 }
 

@@ -13,11 +13,9 @@ namespace {
 constexpr std::string_view kStatusHeader = "CamelHttpResponseCode";
 
 // These show only after the route's effects, where an error would make the caller repeat them.
-constexpr Hazard kStaleStatus{Guess::stale_header, "answer-status", {}, Certainty::uncertain};
-constexpr Hazard kStaleType{Guess::stale_header, "answer-type", {}, Certainty::uncertain};
-constexpr Hazard kReturnedCredential{Guess::reused_credential, "answer", {}, Certainty::uncertain};
-constexpr Hazard kHiddenFailure{
-    Guess::stale_header, "hidden-failure", {0, 5}, Certainty::uncertain};
+constexpr Hazard kStaleStatus{Guess::stale_header, "answer-status", Certainty::uncertain};
+constexpr Hazard kStaleType{Guess::stale_header, "answer-type", Certainty::uncertain};
+constexpr Hazard kReturnedCredential{Guess::reused_credential, "answer", Certainty::uncertain};
 
 class CheckAnswer final : public Processor {
  public:
@@ -37,14 +35,6 @@ bool loses_body_to_status(const Message& message) {
   const int64_t status = code->second.to_int().value_or(0);
   return (status == 204 || status == 205 || status == 304) && !message.has_its_own_body() &&
          (message.stream || !message.body.to_text().empty());
-}
-
-// The route passes on the response of a call with throwExceptionOnFailure=false, but not its status.
-bool hides_failure(const Message& message) {
-  if (!message.answer || !message.has_its_own_body() || chosen_status(message.headers))
-    return false;
-  const Value* const status = message.headers.find(kStatusHeader);
-  return status && status->to_int().value_or(0) >= 400;
 }
 
 // A line such as "accepted" is for people, and its type does not matter.
@@ -87,19 +77,10 @@ void AnswerCheck::check(Exchange& exchange, const EvalEnv& env) const {
   exchange.fail(std::move(allowed.error()));
 }
 
-// The level and `suppressWarnings` decide as for a guess at load.
-bool AnswerCheck::removes(const Hazard& hazard, const EvalEnv& env) const {
-  if (!env.guess_sink() || Guesses::of(env).level() < Release(0, 5)) return false;
-  Diagnostics judged;
-  judged.warning(code_of(hazard), where_, "");
-  Guesses::of(env).judge(judged);
-  return judged.has_errors();
-}
-
 Result<void> AnswerCheck::report_stale(const Stale& stale, Headers& headers,
                                        const EvalScope& scope) const {
-  if (!removes(stale.hazard, scope.env))
-    return guessed(scope, stale.hazard, stale.what, stale.cure, where_);
+  if (!scope.env.guess_sink() || Guesses::of(scope.env).is_suppressed(where_, stale.hazard))
+    return {};
   headers.erase(stale.header);
   return guessed(scope, stale.hazard,
                  std::string(stale.header) + " is removed from the answer. Otherwise " +
@@ -126,11 +107,6 @@ Result<void> AnswerCheck::report(Exchange& exchange, const EvalScope& scope) con
                      message.headers, scope);
     if (!allowed || message.headers.find(kStatusHeader)) return allowed;
   }
-  if (hides_failure(message))
-    return guessed(
-        scope, kHiddenFailure,
-        "the caller gets the error response of a called service with a status of success",
-        "give the call returnHeaders=CamelHttpResponseCode, or set that header", where_);
   if (const auto* const rows = dynamic_cast<const LazyRows*>(message.stream.get()))
     return rows->check_forwarded();
   if (is_plain_remark(message.body)) return {};

@@ -16,7 +16,7 @@ class AnswerCheck {
   std::unique_ptr<Pipeline> after(std::unique_ptr<Pipeline> steps) const;
   // For an exchange that has stopped before that step. Logs the error.
   void check_stopped(Receipt& receipt, const EvalEnv& env, Log& log) const;
-  // In a strict project, removes such a header. With drom.strict=0.4 and in a test, fails the exchange.
+  // Removes such a header, and warns of it.
   void check(Exchange& exchange, const EvalEnv& env) const;
 
  private:
@@ -26,7 +26,6 @@ class AnswerCheck {
   };
   Result<void> report(Exchange& exchange, const EvalScope& scope) const;
   Result<void> report_stale(const Stale& stale, Headers& headers, const EvalScope& scope) const;
-  bool removes(const Hazard& hazard, const EvalEnv& env) const;
 
   SentType type_;
   Location where_;

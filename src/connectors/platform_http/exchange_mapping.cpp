@@ -94,8 +94,8 @@ Result<void> add_form(Message& message, std::string body, size_t fields_max) {
   return {};
 }
 
-std::optional<int> response_code(const Headers& headers) {
-  const Value* const value = chosen_status(headers);
+std::optional<int> response_code(const Message& message) {
+  const Value* const value = chosen_status(message);
   if (!value) return std::nullopt;
   const auto code = value->to_int();
   return code && *code >= 200 && *code <= 599 ? static_cast<int>(*code) : 500;
@@ -278,7 +278,7 @@ void write_answer(Answer& out, Message message, const AnswerRules& rules, Log& l
   const bool empty = !out.stream && out.body.raw().empty();
   const bool answers_head = message.headers.text("CamelHttpMethod") == "HEAD" &&
                             !message.headers.text("Content-Type").empty();
-  const std::optional<int> code = response_code(message.headers);
+  const std::optional<int> code = response_code(message);
   out.status = code.value_or(empty ? 204 : 200);
   auto* const served = code ? nullptr : dynamic_cast<file::FileSource*>(out.stream.get());
   if (served && !take_part(out, *served, message.headers)) return;
@@ -302,7 +302,7 @@ void write_failure(Answer& out, const Exchange& failed, std::string_view id,
 int answer_status(const Exchange& ended) {
   const Message& message = ended.message;
   if (ended.failed()) return failure_of(*ended.error, !message.answer).status;
-  if (const std::optional<int> code = response_code(message.headers)) return *code;
+  if (const std::optional<int> code = response_code(message)) return *code;
   if (message.stream) return dynamic_cast<file::FileSource*>(message.stream.get()) ? 0 : 200;
   const Value& body = message.body;
   return body.is_null() || ((body.is_text() || body.is_bytes()) && body.raw().empty()) ? 204 : 200;

@@ -46,7 +46,7 @@ bool is_final(int64_t status) {
 }
 
 bool has_final_status(const Message& message) {
-  const Value* const code = chosen_status(message.headers);
+  const Value* const code = chosen_status(message);
   return !code || is_final(code->to_int().value_or(500));
 }
 

@@ -3,7 +3,6 @@
 #include <array>
 
 #include "base/lazy_library.hpp"
-#include "config/defaults.hpp"
 #include "connectors/platform_http/login.hpp"
 #include "login/token.hpp"
 #include "net/http/client/client_checkup.hpp"
@@ -13,14 +12,10 @@
 namespace drom::http {
 namespace {
 
-constexpr LaterDefault kNumericDates{
-    {0, 5}, "true", "A token whose exp or nbf is a text is refused."};
-
 constexpr size_t kTokenSecretMin = 32;  // RFC 7518, 3.2
 
 struct JwtOptions {
   login::ClaimRules rules;
-  std::optional<bool> numeric_dates;  // unset: a text is read as its number, with a warning
   std::vector<const login::Algorithm*> algorithms;
   std::vector<login::Key> keys;
   std::shared_ptr<login::KeySource> source;  // in place of `keys`
@@ -50,20 +45,13 @@ class JwtLogin final : public Login {
       return {LoginVerdict::refused, "the algorithm of the token is not allowed"};
     const std::string_view fault = login::claims_fault(*token, options_.rules, clock_.wall());
     if (!fault.empty()) return {LoginVerdict::refused, std::string(fault)};
-    const bool text_date = has_text_date(*token);
-    if (text_date && options_.numeric_dates == true)
+    if (has_text_date(*token))
       return {LoginVerdict::refused, "exp or nbf of the token is no number"};
     login::KeySource* const source = options_.source.get();
     if (source && source->renew())
       return {.kind = may_wait ? LoginVerdict::wait : LoginVerdict::unavailable, .source = source};
     const login::Signed found =
         login::check_signature(*token, *algorithm, source ? source->keys() : options_.keys);
-    if (found == login::Signed::yes && text_date && !options_.numeric_dates) {
-      options_.numeric_dates = false;
-      log_.warn(
-          "login",
-          "a token is accepted although its exp or nbf is a text, which RFC 7519 does not allow (set requireNumericDates of the bean to true or false)");
-    }
     if (found == login::Signed::yes)
       return {.kind = LoginVerdict::accepted, .claims = token->claims};
     // Also for a known id: some providers keep it when they replace the key.
@@ -108,11 +96,6 @@ ConfigSpec jwt_spec() {
              "The algorithms that are allowed. By default HS256 with a secret, else those that fit "
              "the key: RS256 to RS512, PS256 to PS512, ES256 to ES512, EdDSA.",
              {}, "RS256"),
-      with_later(
-          option(
-              "requireNumericDates", OptionType::boolean,
-              "Whether a token is refused if its exp or nbf is a text. Unset, the text is read as a number, and the log warns once."),
-          kNumericDates),
       time("clockSkew", "The tolerance for the claims exp and nbf.", "5s", 0),
       option("header", OptionType::text, "The header with the token; Authorization needs Bearer.",
              "Authorization"),
@@ -265,7 +248,6 @@ Result<void> make_jwt(const std::string& name, const Config& config, BuildContex
   options.rules = {.issuer = config.text("issuer"),
                    .audiences = config.list("audience"),
                    .clock_skew = config.duration("clockSkew")};
-  if (config.has("requireNumericDates")) options.numeric_dates = config.flag("requireNumericDates");
   if (Result<void> read = read_jwt_keys(name, config, context, options); !read) return read;
   context.registry().bind<Login>(
       name,

@@ -159,7 +159,7 @@ Result<Outgoing> to_wire(const Exchange& exchange, const ProducerOptions& option
     std::optional<std::string>& to;
     std::string_view received = {};  // the property that keepEnvelope takes it from
   };
-  const bool keeps = options.keeps_envelope == true;
+  const bool keeps = options.keeps_envelope;
   std::optional<std::string> time;
   std::optional<std::string> routing_key;
   std::optional<std::string> priority;
@@ -253,8 +253,7 @@ Result<void> check_losses(const Exchange& exchange, const ProducerOptions& optio
                     (options.app_id ? kAppId : 0) |
                     (message.routing_key == exchange.key ? kKey : 0);
   return check(exchange,
-               {.holds = set | kEncoding | kEmptyHeader,
-                .when_kept = kProperties | kKey | kBinaryKey,
+               {.holds = set | kEncoding | kEmptyHeader | (kProperties | kKey | kBinaryKey),
                 .keep = options.keeps_envelope},
                scope);
 }

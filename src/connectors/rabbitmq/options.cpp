@@ -242,7 +242,7 @@ Result<void> read_producer(const Config& config, const Languages& languages, Pro
   to.app_id = config.expression("appId");
   to.user_id = config.expression("userId");
   to.time = config.expression("overrideTimestamp");
-  to.keeps_envelope = envelope::read_keep(config);
+  to.keeps_envelope = config.flag("keepEnvelope");
   to.names_persistence = config.given("persistent");
   to.persistent = config.flag("persistent");
   to.timestamp = config.flag("timestamp");

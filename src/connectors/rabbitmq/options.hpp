@@ -125,7 +125,7 @@ struct ProducerOptions {
   ExpressionPtr app_id;
   ExpressionPtr user_id;
   ExpressionPtr time;
-  std::optional<bool> keeps_envelope;
+  bool keeps_envelope = true;
   bool names_persistence = false;  // persistent is written
   bool persistent = true;
   bool timestamp = true;

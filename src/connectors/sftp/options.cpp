@@ -9,6 +9,8 @@
 namespace drom::sftp {
 namespace {
 
+constexpr milliseconds kUploadPause{3000};
+
 constexpr const char* kForm =
     "write sftp:host/folder, sftp:user@host:2222/folder or sftp:host//absolute/folder";
 
@@ -119,7 +121,8 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
   source->marks = source->marks || source->pre_move;
   source->repair_interval = settings->lease;
   source->local_folder = config.text("localWorkDirectory");
-  source->saves_downloads = config.flag("saveDownloads");
+  if (!config.given("readLock") && !config.given("readLockCheckInterval"))
+    source->check_interval = kUploadPause;
   Result<file::ProducerOptions> target = file::producer_options(config, site);
   if (!target) return target.error();
   target->named_by_id = true;

@@ -1,7 +1,6 @@
 #include <algorithm>
 
 #include "base/text.hpp"
-#include "config/defaults.hpp"
 #include "connectors/sftp/options.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/option_sides.hpp"
@@ -10,16 +9,6 @@ namespace drom::sftp {
 namespace {
 
 using Kind = OptionType;
-
-constexpr LaterDefault kSavedDownloads{
-    {0, 5},
-    "true",
-    "A download that the server may not give again is saved before the route runs, and the next "
-    "start goes on with it."};
-constexpr LaterDefault kUploadPause{{0, 5},
-                                    "3s",
-                                    "An upload can pause for three seconds without being taken.",
-                                    "readLock,doneFileName"};
 
 OptionSpec time_limit(std::string name, std::string doc, std::string fallback, int64_t minimum_ms) {
   constexpr int64_t kDayMs = 86'400'000;
@@ -99,8 +88,8 @@ std::vector<OptionSpec> remote_folder_options() {
     return *std::ranges::find(out, name, &OptionSpec::name);
   };
   named("includeHiddenFiles").side = OptionSide::source;
-  named("readLock").fallback = "none";
-  named("readLockCheckInterval").later = &kUploadPause;
+  named("readLockCheckInterval").doc +=
+      " If neither it nor readLock is written, it is 3s, because an upload can pause.";
   named("readLockMarkerFile").doc += " With preMove it always is held.";
   named("move").fallback = "";
   named("move").doc +=
@@ -120,11 +109,6 @@ std::vector<OptionSpec> remote_folder_options() {
       "The local folder that keeps a file which the server hands out only once. "
       "Without it $DROM_STATE_DIR or the temporary folder does, for files up to maxBodySize.",
       "", "data/downloads")));
-  out.push_back(for_source(
-      with_later(flag("saveDownloads",
-                      "Whether such a file is saved before its route runs, and is read from "
-                      "there after a restart."),
-                 kSavedDownloads)));
   out.push_back(for_target(
       flag("writeInPlace",
            "Whether a file is uploaded under its final name, for a server that allows no rename or "

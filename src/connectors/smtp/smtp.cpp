@@ -79,15 +79,14 @@ class SmtpProducer final : public Producer, public Receiver, public RemoteCall, 
     co_return out.result;
   }
 
-  // A strict project must get its error before the mail is sent, so the first mail stops at a
+  // The error of a guess must come before the mail is sent, so the first mail stops at a
   // server that offers no login.
   async<Submitted> submit(std::shared_ptr<Submission> submission, Scope& scope) {
     submission->needs_login = !goes_without_login_;
     Submitted out = co_await sessions_->submit(submission);
     if (!out.lacks_login) co_return out;
-    Result<void> allowed =
-        guessed(scope.eval(), {Guess::no_effect, "no-login", {}, Certainty::certain}, kNoLogin,
-                kNoLoginCure);
+    Result<void> allowed = guessed(scope.eval(), {Guess::no_effect, "no-login", Certainty::certain},
+                                   kNoLogin, kNoLoginCure);
     if (!submission->needs_login || out.in_doubt) co_return out;
     if (!allowed) {
       deny_all(allowed.error());

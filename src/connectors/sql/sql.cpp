@@ -3,7 +3,6 @@
 #include <filesystem>
 
 #include "base/utf8.hpp"
-#include "config/defaults.hpp"
 #include "connectors/sql/sql_claim_store.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
 #include "connectors/sql/sql_marks.hpp"
@@ -55,14 +54,6 @@ class SqlEndpoint final : public Endpoint,
     SqlServices services = services_;
     services.route = &RouteGraph::current(context_);
     services.polled_at.reset();
-    if (options_.on_failed_row == sqlc::FailedRow::skip && options_.on_consume &&
-        sqlc::moves_position(options_.query, *options_.on_consume) && !options_.names_failed_row &&
-        !sqlc::table_use_of(*options_.on_consume).by_key)
-      context_.diagnostics().warning(
-          code_of({Guess::unsafe_combination, "position-passes-row", {0, 5}}), options_.where,
-          "onConsume moves a position, so the next row moves it past one that has failed, and that "
-          "row never comes again",
-          "set onFailedRow=stop");
     return sqlc::make_consumer(services, options_);
   }
   bool only_reads() const override {
@@ -163,11 +154,6 @@ std::vector<OptionSpec> producer_part() {
   };
 }
 
-constexpr LaterDefault kStopAtFailedRow{
-    {0, 5},
-    "auto",
-    "A poll stops at a row that must come again, if a later row could move a position past it."};
-
 std::vector<OptionSpec> consumer_part() {
   return {
       {.name = "maxMessagesPerPoll",
@@ -200,9 +186,8 @@ std::vector<OptionSpec> consumer_part() {
        .type = OptionType::enumeration,
        .doc = "What a poll does at a row that must come again. stop: the later rows wait for it. "
               "skip: they go on. auto: stop, unless each mark changes only its own row.",
-       .fallback = "skip",
-       .values = {"skip", "stop", "auto"},
-       .later = &kStopAtFailedRow},
+       .fallback = "auto",
+       .values = {"skip", "stop", "auto"}},
       flag("breakBatchOnConsumeFail",
            "Whether a failed onConsume ends the poll, leaving its other rows for the "
            "next one.",
@@ -344,7 +329,6 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
   options.break_batch = config.flag("breakBatchOnConsumeFail");
   if (config.text("onFailedRow") == "stop") options.on_failed_row = sqlc::FailedRow::stop;
   if (config.text("onFailedRow") == "auto") options.on_failed_row = sqlc::FailedRow::automatic;
-  options.names_failed_row = config.given("onFailedRow");
   return sqlc::make_endpoint(context, **database, std::move(options));
 }
 
@@ -352,10 +336,10 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
 
 std::unique_ptr<Endpoint> sqlc::make_endpoint(BuildContext& context, sql::Database& database,
                                               SqlOptions options) {
-  plan_session_state(options.query, database, options.where, context.diagnostics());
+  plan_session_state(options.query, database);
   for (std::optional<SqlText>* const mark :
        {&options.on_consume, &options.on_consume_failed, &options.on_batch_complete})
-    if (*mark) plan_session_state(**mark, database, options.where, context.diagnostics());
+    if (*mark) plan_session_state(**mark, database);
   const RouteGraph& graph = RouteGraph::of(context);
   const SqlServices services{
       context.shard(),  database, &CallSites::of(context), &graph, &RouteGraph::current(context),

@@ -377,7 +377,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     if (missed_ || !repeats_->awaits_first() || mark.parameters.empty()) return {};
     const int64_t id = message_number(options_.schema + current_.to_text());
     if (!repeats_->keeps_coming(id) || moves_position(options_.query, mark)) return {};
-    return guessed(EvalScope{s_.env, {}, {}}, {Guess::no_effect, "row-comes-again", {0, 5}},
+    return guessed(EvalScope{s_.env, {}, {}}, {Guess::no_effect, "row-comes-again"},
                    std::string(done ? "onConsume" : "onConsumeFailed") +
                        " has marked a row, but each poll finds that row again",
                    "let it change what the WHERE clause of the query tests", options_.where);

@@ -45,8 +45,7 @@ struct SqlOptions {
   int64_t expected_update_count = -1;
   bool break_batch = false;
   FailedRow on_failed_row = FailedRow::skip;
-  bool names_failed_row = false;  // the route has chosen that
-  std::string schema;             // of a poller's query and marks; empty: that of the data source
+  std::string schema;  // of a poller's query and marks; empty: that of the data source
 };
 
 struct SqlServices : Shard {

@@ -144,7 +144,7 @@ Result<void> check_single(const SqlText& text, size_t index, const Value& value,
   if (value.former() == Value::Former::bytes)
     return guessed(input.scope, Guess::changed_value,
                    ":#" + name + " is the base64 text that jq has made of bytes",
-                   "set keepTypes at jq for the bytes, or write @base64 there for the text");
+                   "let jq only copy the bytes, or write @base64 there for the text");
   const std::string_view given = value.raw();
   if (!sql::Syntax::of(text.dialect).tells_types && changes_as_json_text(value))
     return guessed(

@@ -1,5 +1,5 @@
-// Reports where binding a parameter or reading a row chooses one of two meanings. An error comes only
-// in a strict project. Event loop thread only.
+// Reports where binding a parameter or reading a row chooses one of two meanings.
+// Event loop thread only.
 #pragma once
 
 #include <set>

@@ -5,7 +5,6 @@
 #include "connectors/sql/sql_endpoint.hpp"
 #include "connectors/sql/sql_repeats.hpp"
 #include "expr/guess.hpp"
-#include "spi/attachments/tenant.hpp"
 #include "sql/schemas.hpp"
 
 namespace drom::sqlc {
@@ -22,16 +21,7 @@ class SqlPoller final : public Consumer {
   async<Result<void>> open() override { co_return Result<void>(); }
   async<Result<Batch>> poll(size_t) override { return poll_in(""); }
   async<Result<Batch>> poll_for(const Exchange& taker) {
-    std::string schema = sql::schema_for(taker, services_.database);
-    if (!schema.empty() && !tenant_of(taker)->is_kept) {
-      const Result<void> allowed =
-          guessed(EvalScope{services_.env, {}, {}}, {Guess::mixed_tenants, "shared-poll", {0, 5}},
-                  "the message has a tenant, but this query runs in the schema of the data source",
-                  "set keepTenant=true on the source that has the tenants", options_.where);
-      if (!allowed) co_return allowed.error();
-      schema.clear();
-    }
-    co_return co_await poll_in(std::move(schema));
+    return poll_in(sql::schema_for(taker, services_.database));
   }
   // With onConsume, a row that another exchange holds is skipped.
   async<Result<Batch>> poll_in(std::string schema) {

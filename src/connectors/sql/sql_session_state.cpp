@@ -66,50 +66,39 @@ Result<void> report_state(const SqlText& text, const std::string& source, const 
                           const EvalScope& scope) {
   if (text.leftover == Leftover::stays)
     return guessed(
-        scope, {Guess::unsafe_combination, "hidden-session-state", {0, 5}, Certainty::uncertain},
+        scope, {Guess::unsafe_combination, "hidden-session-state", Certainty::uncertain},
         source + " leaves state in the pooled connection, where other messages can meet it",
-        "keep it to a transacted block, or set cleanSessions: true on a data source without a pooler");
+        "keep it to a transacted block, or use a data source without a pooler");
   if (text.leftover == Leftover::told || exchange.unit) return {};
   return guessed(
-      scope, {Guess::no_effect, "hidden-state-outside-block", {0, 5}},
+      scope, {Guess::no_effect, "hidden-state-outside-block"},
       source + " leaves state that ends with its statement, so later steps do not have it",
       kUseBlock);
 }
 
 }  // namespace
 
-void plan_session_state(SqlText& text, const sql::Database& database, const Location& where,
-                        Diagnostics& diagnostics) {
+void plan_session_state(SqlText& text, const sql::Database& database) {
   using Kind = sql::SessionState::Kind;
   const sql::Syntax& syntax = sql::Syntax::of(text.dialect);
   const std::vector<std::string_view> tokens = sql::sql_tokens(text.fixed, &syntax);
   const sql::SessionState left = syntax.state_left(tokens);
   const auto* const driver = dynamic_cast<const sql::Driver*>(&database);
   const bool cleans = driver && driver->cleans_sessions();
-  const std::optional<bool> resets = cleans   ? true
-                                     : driver ? driver->resets_sessions()
-                                              : std::nullopt;
-  if (cleans || (!resets.has_value() && left.kind != Kind::kept))
-    text.leftover = cleans ? Leftover::ends : Leftover::stays;
+  if (cleans) text.leftover = Leftover::ends;
   // A driver that reads the procedures itself need not be told of one.
   const bool reads_procedures = cleans && syntax.checks && !(*syntax.checks).routines;
   text.closes_session =
-      resets.value_or(false) &&
-      (left.kind == Kind::kept || (left.kind == Kind::unseen && !reads_procedures));
+      cleans && (left.kind == Kind::kept || (left.kind == Kind::unseen && !reads_procedures));
   if (left.kind == Kind::none || left.kind == Kind::unseen) return;
   if (cleans && left.kind == Kind::kept) text.state_source = "the statement";
-  if (left.kind == Kind::local || resets.value_or(left.kind == Kind::context)) {
+  if (left.kind == Kind::local || cleans) {
     // A batch can use what it has set.
     const bool uses_it = std::any_of(tokens.begin() + 1, tokens.end(), [](std::string_view token) {
       return sql::is_one_of(token, "select insert update merge from");
     });
     if (!uses_it && sql::sql_statements(text.fixed, &syntax).size() == 1)
       text.needs_block = left.what;
-  } else if (!resets.has_value()) {
-    diagnostics.warning(code_of({Guess::unsafe_combination, "session-state"}), where,
-                        std::string(left.what) +
-                            " stays in the pooled connection, where other messages can meet it",
-                        std::string(left.cure) + ", or set cleanSessions: true on the data source");
   }
 }
 
@@ -122,8 +111,7 @@ async<> learn_session_state(SqlText& text, sql::Database& database, bool is_foll
   if (!server || !server->routines || !text.state_source.empty()) co_return;
   const Routines called = co_await read_routines(database, *server, text.fixed);
   if (!called.stateful.empty()) text.state_source = "the routine " + called.stateful;
-  if (called.any && driver->cleans_sessions())
-    text.closes_session = called.hidden || !called.stateful.empty();
+  if (called.any) text.closes_session = called.hidden || !called.stateful.empty();
 }
 
 Result<void> check_session_state(const SqlText& text, const SqlInput& input) {
@@ -132,7 +120,7 @@ Result<void> check_session_state(const SqlText& text, const SqlInput& input) {
                ? Result<void>()
                : report_state(text, text.state_source, input.exchange, input.scope);
   return guessed(
-      input.scope, {Guess::no_effect, "state-outside-block", {}, Certainty::certain},
+      input.scope, {Guess::no_effect, "state-outside-block", Certainty::certain},
       std::string(text.needs_block) + " ends with its statement, so later steps do not have it",
       kUseBlock);
 }

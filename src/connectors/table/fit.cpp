@@ -18,7 +18,7 @@ namespace {
 using connect::Kind;
 using connect::Type;
 
-constexpr Hazard kRounded{Guess::changed_value, "column-rounds", {0, 5}, Certainty::certain};
+constexpr Hazard kRounded{Guess::changed_value, "column-rounds", Certainty::certain};
 constexpr size_t kDateSize = 10, kRealDigits = 15;
 
 Error unfit(std::string what, std::string hint = "change the field, or the type of the column") {

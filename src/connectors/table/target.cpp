@@ -18,7 +18,7 @@ using Action = Change::Action;
 using Mode = RowOptions::Mode;
 using Write = Layout::Write;
 
-constexpr Hazard kNoRow{Guess::no_effect, "update-finds-no-row", {0, 5}, Certainty::uncertain};
+constexpr Hazard kNoRow{Guess::no_effect, "update-finds-no-row", Certainty::uncertain};
 
 // The table of the route, or one that a message chooses among those that the route allows.
 struct TableNames {

@@ -28,7 +28,7 @@ struct Effect {
   Kind kind = Kind::none;
   const StepFacts* step = nullptr;  // that decides the kind
   const StepFacts* block = nullptr;
-  const StepFacts* extended = nullptr;  // a step that batches pass only with drom.extendedBatches
+  const StepFacts* extended = nullptr;  // a step that batches pass only on their way to a block
   const Producer* target = nullptr;
   bool waits = false;    // for something else than a database
   std::string why = {};  // of `unknown`, if there is more to say than that it has an effect
@@ -274,21 +274,16 @@ Obstacle check_behind(std::span<const Effect> effects, BatchPlan& plan) {
   return {};
 }
 
-Obstacle check_reach(std::span<const Effect> effects, const BatchPlan& plan,
-                     const FastPaths& fast) {
+Obstacle check_reach(std::span<const Effect> effects, const BatchPlan& plan) {
   if (plan.block && !plan.block->block.obstacle.empty())
     return {plan.block->block.obstacle,
             "write plain statements as steps and pass values as parameters, or remove `batch`"};
   const auto wide = std::ranges::find_if(effects, [](const Effect& one) { return one.extended; });
-  if (wide == effects.end() || (plan.block && fast.extended)) return {};
-  return {step_and_line(wide->extended) + " takes one message at a time", extension_cure()};
+  if (wide == effects.end() || plan.block) return {};
+  return {step_and_line(wide->extended) + " takes one message  at a time"};
 }
 
 }  // namespace
-
-std::string extension_cure() {
-  return "set the property " + std::string(FastPaths::kExtendedProperty) + "=true";
-}
 
 Obstacle obstacle_of_marks(const RouteGraph& graph, std::string_view route) {
   const auto own = graph.routes().find(route);
@@ -323,7 +318,7 @@ BatchPlan plan_batches(std::span<Step> steps, const PlanInputs& inputs) {
   plan_attempt(effects, plan);
   plan.distinct_keys = plan.block && plan.block->block.fails_later;
   if (Obstacle found = check_behind(effects, plan)) return refused(std::move(found));
-  if (Obstacle found = check_reach(effects, plan, inputs.fast)) return refused(std::move(found));
+  if (Obstacle found = check_reach(effects, plan)) return refused(std::move(found));
   return plan;
 }
 
@@ -343,16 +338,7 @@ void plan_splits(BuildContext& context) {
     BatchPlan& plan = split->batches;
     plan = plan_batches(split->steps->steps(),
                         {RouteGraph::of(context), all, FastPaths::of(context), split->route});
-    const std::span<const Step> steps = plan.steps;
-    const bool needs_option =
-        plan.block && !FastPaths::of(context).extended &&
-        (std::ranges::count_if(steps, [](const Step& one) { return !one.plain; }) > 1 ||
-         (split->ends_early && steps.back().plain));
-    Obstacle obstacle = split->of_split;
-    if (!obstacle && needs_option)
-      obstacle = {"the split has a step beside the block that waits, or that can end it",
-                  extension_cure()};
-    if (obstacle) plan = {.steps = plan.steps, .obstacle = std::move(obstacle)};
+    if (split->of_split) plan = {.steps = plan.steps, .obstacle = split->of_split};
   }
 }
 

@@ -17,8 +17,6 @@ struct Obstacle {
   explicit operator bool() const { return !cause.empty(); }
 };
 
-std::string extension_cure();  // where drom.extendedBatches helps
-
 struct BatchPlan {
   bool shares() const { return !obstacle; }
   std::span<Step> ahead() const { return steps.first(attempt_begin); }
@@ -67,10 +65,9 @@ std::vector<ReachedBlock> blocks_under(std::span<const Step> steps, const PlanIn
 struct PartPlan {
   Pipeline* steps = nullptr;
   std::string route = {};
-  Obstacle of_split = {};   // by its own options or position
-  bool ends_early = false;  // at a failed part
-  bool nested = false;      // in a transaction
-  size_t trip_max = 1;      // how many of its parts share a round trip there
+  Obstacle of_split = {};  // by its own options or position
+  bool nested = false;     // in a transaction
+  size_t trip_max = 1;     // how many of its parts share a round trip there
   BatchPlan batches = {};
 };
 void plan_splits(BuildContext& context);

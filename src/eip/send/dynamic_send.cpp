@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/text.hpp"
-#include "config/defaults.hpp"
 #include "config/secrets.hpp"
 #include "eip/send/java_options.hpp"
 #include "eip/send/target_runs.hpp"
@@ -67,7 +66,6 @@ class DynamicSend final : public AsyncProcessor {
     std::vector<std::string> allowed;  // empty: the scheme is written in the template
     bool ignore_invalid = false;
     SendOptions send;
-    bool warns_of_slash = false;
     Overlap overlap = Overlap::none;
     bool in_batch_block = false;
     milliseconds written_timeout{0};
@@ -180,13 +178,6 @@ class DynamicSend final : public AsyncProcessor {
   std::optional<std::string> uri_for(Exchange& exchange, const Scope& scope) {
     UriTemplate::Notes notes;
     Result<std::string> uri = options_.uri.fill(exchange, scope.eval(), &notes);
-    if (notes.split && uri.ok() && options_.warns_of_slash) {
-      Result<void> told =
-          guessed(scope.eval(), Guess::literal_text,
-                  "a '/' in a value has added a segment to the path of " + options_.uri.text(),
-                  "write escapeSlashes=true if the value is one name, or false if it is a path");
-      if (!told) uri = std::move(told.error());
-    }
     if (uri.ok() && !options_.allowed.empty()) uri = checked(std::move(*uri));
     if (!uri) {
       exchange.fail(std::move(uri.error()));
@@ -322,14 +313,11 @@ void add_dynamic_send_options(ConfigSpec& spec) {
              "How many endpoints are kept open; the ones not used for longest are closed. 0 means "
              "1000, -1 keeps none.",
              "1000"));
-  static constexpr LaterDefault kEscaped{
-      {0, 5}, "true", "A `/` in a value cannot add a segment to the path of a URL."};
-  spec.options.push_back(with_later(
-      option(
-          "escapeSlashes", OptionType::boolean,
-          "Whether a `/` in a value for the path of a URL is sent as %2F, so that the value cannot "
-          "choose another resource. Unset, it stays, and the log warns once."),
-      kEscaped));
+  spec.options.push_back(option(
+      "escapeSlashes", OptionType::boolean,
+      "Whether a `/` in a value for the path of a URL is sent as %2F, so that the value cannot "
+      "choose another resource.",
+      "true"));
   add_component_tuning(spec);
   spec.scalar = "uri";
   spec.parameters = true;
@@ -369,11 +357,10 @@ Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions s
   if (!uri) return Step();
   note_computed_send(config.text("uri"), spec.parameters, config.where("uri"), send, context);
   Placement::of(context).sends_to(config.text("uri"), spec.parameters);
-  const bool decided = config.has("escapeSlashes");
-  if (decided && config.flag("escapeSlashes")) uri->escape_slashes();
+  if (config.flag("escapeSlashes")) uri->escape_slashes();
   const SendWay chosen{.chooses_server = uri->chooses_server(), .chooses_url = uri->fills_path()};
   DynamicSend::Options options{std::move(*uri), config.list("allowedSchemes"),
-                               config.flag("ignoreInvalidEndpoint"), std::move(send), !decided};
+                               config.flag("ignoreInvalidEndpoint"), std::move(send)};
   if (options.send.plain() && !context.in_unit() && RouteGraph::current(context).position.last)
     options.overlap = overlap_of(options.uri, spec, config, context);
   const ComponentInfo* const component = context.registry().component(options.uri.scheme());

@@ -284,7 +284,6 @@ Result<std::string> UriTemplate::fill(const Exchange& exchange, const EvalScope&
       return Error(ErrorKind::rejected, "a value in the host of a URL would end it",
                    "write the ':' or '/' after the host in the route, before the value");
     const bool slashes = piece.place == Place::url_path && text.contains('/');
-    if (slashes && !escapes_slashes_ && notes) notes->split = true;
     if (notes && !piece.secret_option.empty())
       notes->secrets.push_back({piece.secret_option, piece.literal, text});
     // Some servers decode a path before they resolve it.

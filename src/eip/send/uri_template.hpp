@@ -32,7 +32,6 @@ class UriTemplate {
   // True if a value can choose the server; else it stays within the path or query of a written one.
   bool chooses_server() const;
   struct Notes {
-    bool split = false;  // a `/` in a value has added a segment to the path of a URL
     struct Secret {
       std::string_view option, expression;
       std::string value;

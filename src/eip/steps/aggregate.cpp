@@ -270,7 +270,7 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
             .forces_on_stop = config.flag("forceCompletionOnStop"),
             .waits_on_stop = config.flag("completeAllOnStop"),
             .parallel = config.flag("parallelProcessing")};
-  o.merge.keeps_envelopes = envelope::read_keep(config);
+  o.merge.keeps_envelopes = config.flag("keepEnvelope");
   const std::string& repository = config.text("aggregationRepository");
   const auto* const stored =
       context.registry().find<durable::AggregationRepository>(bean_name(repository));

@@ -179,7 +179,7 @@ class IdempotentConsumer final : public AsyncProcessor {
     if (fresh) known = now;
     if (known.key != now.key || known.digest == now.digest) return {};
     return guessed(
-        scope.eval(), {Guess::unsafe_combination, "other-content", {0, 5}, Certainty::uncertain},
+        scope.eval(), {Guess::unsafe_combination, "other-content", Certainty::uncertain},
         "a file is skipped as a duplicate, but the first with its key had other content",
         "add what tells the versions apart to the key, such as ${header.CamelFileLastModified}");
   }

@@ -2,10 +2,8 @@
 #include <algorithm>
 
 #include "base/document_text.hpp"
-#include "config/defaults.hpp"
 #include "eip/steps/marshal/through_variables.hpp"
 #include "eip/steps/marshal/written_rows.hpp"
-#include "expr/guess.hpp"
 #include "model/attachment.hpp"
 #include "model/element_tree.hpp"
 #include "spi/fetching_format.hpp"
@@ -28,21 +26,20 @@ enum class Typing : uint8_t {
 
 class Marshal final : public Processor {
  public:
-  Marshal(FormatPtr format, std::optional<bool> allow_null, Typing typing)
+  Marshal(FormatPtr format, bool allow_null, Typing typing)
       : format_(std::move(format)), allow_null_(allow_null), typing_(typing) {}
   bool takes_streams() const override {
     const auto* const cutting = dynamic_cast<const CuttingFormat*>(format_.get());
     return cutting && cutting->writes_in_parts();
   }
-  void run(Batch& batch, Scope& scope) override {
+  void run(Batch& batch, Scope&) override {
     for (Exchange& exchange : batch) {
       Message& message = exchange.message;
       if (message.stream) {
         message.stream = written_rows(message, *format_);
-      } else if (message.body.is_null() && allow_null_ == true) {
+      } else if (message.body.is_null() && allow_null_) {
         continue;
-      } else if (Result<Value> text =
-                     message.body.is_null() ? write_null(exchange, scope) : write(message)) {
+      } else if (Result<Value> text = write(message)) {
         message.body = std::move(*text);
       } else {
         exchange.fail(std::move(text.error()));
@@ -64,19 +61,8 @@ class Marshal final : public Processor {
     return of_text ? of_text : out;
   }
 
-  // A message with a key and without a body is a tombstone.
-  Result<Value> write_null(Exchange& exchange, const Scope& scope) const {
-    Result<Value> out = write(exchange.message);
-    if (!out || out->is_null() || exchange.key.empty() || allow_null_) return out;
-    const Result<void> meant =
-        guessed(scope.eval(), Guess::dropped_property,
-                "a tombstone is written as a value, so it no longer deletes its key",
-                "set allowNullBody: true to keep the tombstone, or false to write the value");
-    return meant ? out : meant.error();
-  }
-
   FormatPtr format_;
-  std::optional<bool> allow_null_;
+  bool allow_null_;
   Typing typing_;
 };
 
@@ -135,14 +121,10 @@ ConfigSpec marshal_spec() {
   spec.name = "marshal";
   spec.title = "Marshal";
   spec.doc = "Writes the body in a data format, so that it can be sent.";
-  static constexpr LaterDefault kNullKept{
-      {0, 5}, "true", "A message without a body, such as a tombstone, passes `marshal` as it is."};
-  spec.options = {
-      with_later(option("allowNullBody", OptionType::boolean,
-                        "True: a message without a body, such as a tombstone, stays as it is. "
-                        "False: the format writes its null. If it is unset, it also does, and "
-                        "that is reported for a message with a key."),
-                 kNullKept)};
+  spec.options = {option(
+      "allowNullBody", OptionType::boolean,
+      "True: a message without a body, such as a tombstone, stays as it is. False: the format writes its null.",
+      "true")};
   add_body_variables(spec);
   spec.example = "- marshal:\n    json: {}\n";
   return spec;
@@ -179,12 +161,10 @@ FormatPtr make_format(const StepSpec& spec, BuildContext& context) {
   return format->make(clause_config(format->spec(), clause, context), context);
 }
 
-// A route that writes a CSV file and then answers with an object must not begin to label that as CSV
-// when drom.defaults gives the format its type.
+// A route that writes a CSV file and then answers with an object must not label that as CSV.
+// Only the types that Camel sets too outlast their body.
 Typing typing_of(const StepSpec& spec, const Config& config, BuildContext& context) {
-  const ConfigSpec format = context.registry().format(spec.clauses.front().name)->spec();
-  const auto option = std::ranges::find(format.options, "contentTypeHeader", &OptionSpec::name);
-  if (option == format.options.end() || !option->later) return Typing::lasting;
+  if (context.registry().format(spec.clauses.front().name)->type_lasts) return Typing::lasting;
   return config.has("variableReceive") ? Typing::none : Typing::for_body;
 }
 
@@ -195,10 +175,8 @@ Step make_step(const StepSpec& spec, const Config& config, BuildContext& context
   DataFormat& used = *format;
   std::unique_ptr<Processor> plain;
   if constexpr (conversion == Conversion::marshal) {
-    plain = std::make_unique<Marshal>(
-        std::move(format),
-        config.has("allowNullBody") ? std::optional(config.flag("allowNullBody")) : std::nullopt,
-        typing_of(spec, config, context));
+    plain = std::make_unique<Marshal>(std::move(format), config.flag("allowNullBody"),
+                                      typing_of(spec, config, context));
     // A source streams a large body only for a route that can take it in pieces.
     if (plain->takes_streams()) RouteGraph::current(context).downstream.splits_stream = true;
   } else {

@@ -1,9 +1,7 @@
 // Resequencer: runs the children for copies of the messages in the order of an expression. The
 // message itself continues after the step.
-#include "config/defaults.hpp"
 #include "eip/holding_step.hpp"
 #include "expr/compare.hpp"
-#include "expr/guess.hpp"
 #include "machines/resequencer.hpp"
 #include "spi/step_support.hpp"
 
@@ -37,7 +35,6 @@ struct Options {
   ResequencerRules rules;
   ExpressionPtr position;
   bool reverse, ignores_invalid;
-  bool drops_by_default;  // a batch without the option allowDuplicates
 };
 
 class Resequence final : public HoldingStep {
@@ -95,19 +92,8 @@ class Resequence final : public HoldingStep {
     if (machine_.rejects(position))
       return o_.ignores_invalid ? Result<void>() : too_late(*key.as_int());
     const SteadyTime time = now();
-    const size_t before = machine_.waiting().size();
     Parcel& parcel =
         machine_.add(position, time, [&] { return Parcel{exchange.detached(), {}, key, 1}; });
-    if (o_.drops_by_default && machine_.waiting().size() == before &&
-        parcel.exchange.message.body != exchange.message.body)
-      if (Result<void> fine = guessed(
-              scope.eval(), Guess::shadowed_value,
-              "two messages with different bodies have one position, so the second is dropped",
-              "write `batchConfig: {allowDuplicates: true}` to keep both, or false to drop it");
-          !fine) {
-        send_due(time);
-        return fine;
-      }
     parcel.claim.add(exchange);
     parcel.claim.set_moving();
     send_due(time);
@@ -146,8 +132,6 @@ class Resequence final : public HoldingStep {
 };
 
 ConfigSpec batch_spec() {
-  static constexpr LaterDefault kAllKept{
-      {0, 5}, "true", "A second message with the same position is passed on, and not dropped."};
   ConfigSpec spec;
   spec.name = "batchConfig";
   spec.title = "Batch";
@@ -167,8 +151,7 @@ ConfigSpec batch_spec() {
                   {.name = "allowDuplicates",
                    .type = OptionType::boolean,
                    .doc = "Keeps all messages of one position; otherwise only the first.",
-                   .fallback = "false",
-                   .later = &kAllKept},
+                   .fallback = "true"},
                   {.name = "reverse",
                    .type = OptionType::boolean,
                    .doc = "Sorts in descending order.",
@@ -251,8 +234,7 @@ Step make_resequence(const StepSpec& spec, const Config& config, BuildContext& c
                 .reject_old = stream && mode.flag("rejectOld")},
       .position = config.expression("expression"),
       .reverse = !stream && mode.flag("reverse"),
-      .ignores_invalid = mode.flag("ignoreInvalidExchanges"),
-      .drops_by_default = !stream && !mode.given("allowDuplicates")};
+      .ignores_invalid = mode.flag("ignoreInvalidExchanges")};
   return Step(std::make_unique<Resequence>(std::move(options), spec, context));
 }
 

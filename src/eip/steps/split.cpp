@@ -398,11 +398,9 @@ Step make_split(const StepSpec& spec, const Config& config, BuildContext& contex
     return Step();
   options.takes_batches = block.size > 1 && options.children->takes_batches() && !fan_out->prepare;
   PartBatches& batches = fan_out->batches;
-  const auto plan = std::make_shared<PartPlan>(
-      PartPlan{.steps = options.children.get(),
-               .route = std::string(context.route_id()),
-               .ends_early = fan_out->rules.stop_on_exception || fan_out->rules.counts_failures(),
-               .nested = context.in_unit()});
+  const auto plan = std::make_shared<PartPlan>(PartPlan{.steps = options.children.get(),
+                                                        .route = std::string(context.route_id()),
+                                                        .nested = context.in_unit()});
   if (config.flag("parallelProcessing") || fan_out->prepare)
     plan->of_split = {"the split has parallelProcessing or onPrepare", "remove that option"};
   else

@@ -127,9 +127,7 @@ class EndpointUsage {
     if (!has_simple_function(option.text) &&
         std::ranges::none_of(option.values, has_simple_function))
       return;
-    // For a web address, this warning has a stable code of its own.
-    const char* const older = is_web_address(endpoint_.mention.uri) ? "/E0511" : "";
-    out_.add({Severity::warning, code_of(Guess::literal_text) + older, option.where,
+    out_.add({Severity::warning, code_of(Guess::literal_text), option.where,
               "${...} is not filled in here: '" + option.name + "' is used as it is written",
               cure_for_literal(), declared && declared->secret});
   }
@@ -183,7 +181,6 @@ class ReusedNames {
 
   // NOLINTNEXTLINE(misc-no-recursion): once for each route
   void check(const RouteSpec& route, std::set<std::string> names) {
-    const bool is_called = !seen_.empty();
     if (!seen_.insert(&route).second) return;
     for (const StepSpec* const step : enabled_nodes(route.steps)) {
       if (const RouteSpec* const next = called_by(*step)) check(*next, names);
@@ -195,13 +192,10 @@ class ReusedNames {
       if (!traits.marks_duplicates || step->text("skipDuplicate") == "false" ||
           !reads_only(*key, names, context_))
         continue;
-      const bool is_old = !is_called && resolved_text(*key, context_) == key->expression.text;
-      out_.warning(
-          code_of({Guess::unsafe_combination, "name-as-key", is_old ? Release() : Release(0, 5)}),
-          key->where,
-          "this key is the name alone: new content under a known name counts as a "
-          "duplicate, and the source deletes or moves it unprocessed",
-          "write the key in `simple`, and add ${header." + rule_.version + "} to it");
+      out_.warning(code_of({Guess::unsafe_combination, "name-as-key"}), key->where,
+                   "this key is the name alone: new content under a known name counts as a "
+                   "duplicate, and the source deletes or moves it unprocessed",
+                   "write the key in `simple`, and add ${header." + rule_.version + "} to it");
     }
   }
 

@@ -148,14 +148,13 @@ class TenantKeys {
   std::vector<std::string> derived_;  // values that a step makes from the tenant
 };
 
-// `dropped` by an outbox, which keepTenant prevents; `lost` in a broker.
-enum class Tenant : uint8_t { never, attached, kept, dropped, lost };
+// It is `lost` in a broker.
+enum class Tenant : uint8_t { never, attached, lost };
 
 Tenant tenant_in(const RouteGraph::Route& next, Tenant before, const TenantSources& sources) {
   if (next.is_inline || (next.component && next.component->in_process != InProcess::no))
     return before;
-  if (!sources.relays.contains(next.id) || before == Tenant::never) return Tenant::lost;
-  return before == Tenant::attached ? Tenant::dropped : before;
+  return sources.relays.contains(next.id) && before == Tenant::attached ? before : Tenant::lost;
 }
 
 }  // namespace
@@ -165,9 +164,7 @@ void check_tenant_keys(const ContextSpec& spec, std::span<const BuiltRoute> rout
   const TenantSources& sources = TenantSources::of(context);
   std::vector<std::pair<std::string, Tenant>> open;
   for (const auto& [id, attaches] : sources.routes)
-    open.emplace_back(id, !attaches                      ? Tenant::never
-                          : sources.keeping.contains(id) ? Tenant::kept
-                                                         : Tenant::attached);
+    open.emplace_back(id, attaches ? Tenant::attached : Tenant::never);
   if (open.empty()) return;
   std::map<std::string, const RouteSpec*> specs;
   for (size_t i = 0; i < spec.routes.size(); ++i) specs[routes[i].runner->id()] = &spec.routes[i];
@@ -177,23 +174,16 @@ void check_tenant_keys(const ContextSpec& spec, std::span<const BuiltRoute> rout
     const auto [id, tenant] = open.back();
     open.pop_back();
     if (!specs.contains(id) || !seen.emplace(id, tenant).second) continue;
-    if (tenant == Tenant::dropped &&
-        keys.has_statements(RouteGraph::of(context).routes().at(id), sources.data_sources))
-      out.warning(code_of({Guess::mixed_tenants, "dropped-by-outbox", {0, 5}}), specs[id]->where,
-                  "its messages have lost their tenant in an outbox, so its statements run in the "
-                  "schema of the data source",
-                  "set keepTenant=true on the source that has the tenants");
-    if (tenant != Tenant::attached && tenant != Tenant::kept)
+    if (tenant != Tenant::attached)
       keys.check(*specs[id],
                  tenant == Tenant::never
                      ? "set tenantScope=keys on the source, or begin it with ${header.tenant}/"
-                     : "begin it with ${header.tenant}/, because tenantScope ends at an outbox or "
-                       "a broker");
+                     : "begin it with ${header.tenant}/, because tenantScope ends at a broker");
     for (const RouteGraph::Route* const next : keys.next_routes(id, *specs[id]))
       open.emplace_back(next->id, next->id == id ? tenant : tenant_in(*next, tenant, sources));
   }
   const auto has_tenants = [&](const std::string& id) {
-    return seen.contains({id, Tenant::attached}) || seen.contains({id, Tenant::kept});
+    return seen.contains({id, Tenant::attached});
   };
   for (const auto& [id, route] : specs) {
     if (has_tenants(id)) continue;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "config/defaults.hpp"
 #include "config/option_value.hpp"
 #include "config/uri_text.hpp"
 #include "engine/endpoint_options.hpp"
@@ -69,21 +68,6 @@ void read_written_options(const EndpointUri& uri, const PropertySource& properti
   }
 }
 
-void add_later_defaults(const PropertySource& properties, WrittenEndpoint& out) {
-  const std::vector<OptionText> written = out.all;
-  const auto is_written = [&](std::string_view name) {
-    return std::ranges::count(written, name, &OptionText::name) > 0;
-  };
-  for (const OptionSpec& option : out.spec->options) {
-    if (!option.later || is_written(option.name) || !option.later->fits(is_written)) continue;
-    if (const OptionSide side = side_of(*out.spec, option);
-        side == out.mention.side || side == OptionSide::both)
-      KeptDefaults::note(properties, out.spec->name, option, out.mention.where);
-    if (defaults_of(properties) >= option.later->since)
-      set_text(out.all, option.name, std::string(option.later->value), out.mention.where);
-  }
-}
-
 }  // namespace
 
 std::vector<const StepSpec*> enabled_nodes(std::span<const StepSpec> nodes) {
@@ -127,7 +111,6 @@ std::vector<WrittenEndpoint> written_endpoints(const ContextSpec& spec, BuildCon
     out.push_back({std::move(mention), component, declared,
                    context.registry().find<UsageRules>(declared->name)});
     read_written_options(uri, context.properties(), out.back());
-    add_later_defaults(context.properties(), out.back());
   }
   return out;
 }

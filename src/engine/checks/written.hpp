@@ -38,7 +38,7 @@ struct WrittenEndpoint {
   const UsageRules* rules = nullptr;  // null: the connector has none
   std::string path = {};
   std::vector<OptionText> own = {};
-  std::vector<OptionText> all = {};  // with those that drom.defaults or other properties set
+  std::vector<OptionText> all = {};  // with those that properties set
 
   const OptionSpec* declared(std::string_view name) const;
 };

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "config/defaults.hpp"
 #include "config/option_value.hpp"
 #include "config/suggest.hpp"
 #include "engine/prepare/walk.hpp"
@@ -12,7 +11,6 @@
 namespace drom {
 namespace {
 
-constexpr std::string_view kScopeProperty = "drom.handlerScope";
 constexpr std::string_view kConfigurationPrefix = "drom.file.";
 
 std::string file_of(const Location& where) { return where.file ? *where.file : ""; }
@@ -69,21 +67,10 @@ void FileHandlers::note(const ContextSpec& document) {
 }
 
 void FileHandlers::apply(ContextSpec& spec, BuildContext& context) const {
-  Diagnostics& problems = context.diagnostics();
-  const bool is_chosen = context.properties().property(kScopeProperty).has_value();
-  Diagnostics shared;
-  const bool is_shared = warn_of_shared(spec, shared);
+  warn_of_replaced(context.diagnostics());
   const auto has_handler = [](const Document& one) { return !one.error_handler.name.empty(); };
-  if (!is_chosen && !is_shared && std::ranges::count_if(documents_, has_handler) < 2) return;
-
-  const std::string scope = project_option(context.properties(), kScopeProperty);
-  if (scope != "file" && scope != "project")
-    problems.error("E0212", {}, std::string(kScopeProperty) + " is '" + scope + "'",
-                   "write file or project");
-  warn_of_replaced(scope == "file", problems);
-  if (scope == "file") return separate(spec);
-  if (is_chosen) return;
-  for (Diagnostic& one : shared.take_items()) problems.add(std::move(one));
+  if (covers_other_files(spec) || std::ranges::count_if(documents_, has_handler) > 1)
+    separate(spec);
 }
 
 void FileHandlers::separate(ContextSpec& spec) const {
@@ -114,39 +101,28 @@ void FileHandlers::separate(ContextSpec& spec) const {
   }
 }
 
-// True if a handler of a file with routes covers a route of another one.
-bool FileHandlers::warn_of_shared(const ContextSpec& spec, Diagnostics& out) const {
-  for (const Document& document : documents_) {
-    if (!document.has_routes) continue;
-    const auto check = [&](const StepSpec& handler, bool yields_to_own) {
-      if (handler.name.empty() || !document.has(handler.where)) return;
-      const auto other = std::ranges::find_if(spec.routes, [&](const RouteSpec& route) {
-        return !document.has(route.where) && (!yields_to_own || route.error_handler.name.empty());
-      });
-      if (other == spec.routes.end()) return;
-      out.warning(code_of({Guess::unsafe_combination, "shared-handler", {0, 5}}), handler.where,
-                  "this " + (yields_to_own ? "errorHandler" : handler.name) +
-                      " also covers the routes of other files, such as the one at " +
-                      other->where.text(),
-                  "set drom.handlerScope=file; to share it, move it to a file without routes");
-    };
-    check(spec.error_handler, true);
-    for (const auto* const handlers : {&spec.on_exceptions, &spec.arounds})
-      for (const StepSpec& handler : *handlers) check(handler, false);
-  }
-  return !out.items().empty();
+// True if a handler of a file with routes would cover a route of another one.
+bool FileHandlers::covers_other_files(const ContextSpec& spec) const {
+  return std::ranges::any_of(documents_, [&](const Document& document) {
+    const auto is_own = [&](const StepSpec& handler) { return document.has(handler.where); };
+    const auto is_other = [&](const RouteSpec& route) { return !document.has(route.where); };
+    return document.has_routes && std::ranges::any_of(spec.routes, is_other) &&
+           (!document.error_handler.name.empty() ||
+            std::ranges::any_of(spec.on_exceptions, is_own) ||
+            std::ranges::any_of(spec.arounds, is_own));
+  });
 }
 
 // Of the shared error handlers, only the last one acts.
-void FileHandlers::warn_of_replaced(bool by_file, Diagnostics& out) const {
+void FileHandlers::warn_of_replaced(Diagnostics& out) const {
   const StepSpec* last = nullptr;
   for (auto document = documents_.rbegin(); document != documents_.rend(); ++document) {
     const StepSpec& handler = document->error_handler;
-    if (handler.name.empty() || (by_file && document->has_routes)) continue;
+    if (handler.name.empty() || document->has_routes) continue;
     if (last)
-      out.warning(code_of({Guess::no_effect, "replaced-handler", {0, 5}}), handler.where,
+      out.warning(code_of({Guess::no_effect, "replaced-handler"}), handler.where,
                   "this errorHandler never acts: the one at " + last->where.text() + " replaces it",
-                  by_file ? "keep one of them" : "keep one of them, or set drom.handlerScope=file");
+                  "keep one of them");
     else
       last = &handler;
   }

@@ -20,7 +20,7 @@ class FileHandlers {
   }
   // Before the engine merges it with the others. The routes of a C++ program are one document.
   void note(const ContextSpec& document);
-  // When all routes are made of their templates. With the scope `file`, the handlers of a document
+  // When all routes are made of their templates. The handlers of a document
   // that has routes become a configuration that only these routes name.
   void apply(ContextSpec& spec, BuildContext& context) const;
 
@@ -36,8 +36,8 @@ class FileHandlers {
   };
 
   void separate(ContextSpec& spec) const;
-  bool warn_of_shared(const ContextSpec& spec, Diagnostics& out) const;
-  void warn_of_replaced(bool by_file, Diagnostics& out) const;
+  bool covers_other_files(const ContextSpec& spec) const;
+  void warn_of_replaced(Diagnostics& out) const;
 
   std::vector<Document> documents_;
 };

@@ -44,6 +44,15 @@ constexpr std::string_view kHarmless =
     "jbang.camel-version, jbang.kameletsVersion, jbang.javaVersion, jbang.quarkus*, "
     "jbang.springBootVersion";
 
+// Names below `drom.`, as docs/guide/settings.md lists them. The owner of a group with `*` checks
+// the names in it.
+constexpr std::string_view kOwnSettings =
+    "fastPaths, expressionBudget, resilience.*, http.*, management.*, history.enabled, "
+    "history.routes, history.dataSource, history.maxAge, history.maxSize, history.keyHeaders, "
+    "history.bodies, tracing.steps, tracing.credentialsProvider, stallAfter, stallAfter.*, "
+    "vault.timeout, vault.*.folder, vault.*.command, loginPauses, exec.allow, "
+    "sql.acceptRowSecurity, run.maxIdleSeconds, run.maxMessages, run.maxSeconds, failOnce";
+
 constexpr std::string_view kOnlyOfMain = "name, profile, allowUseOriginalMessage";
 
 // Below camel.component.NAME.
@@ -73,7 +82,7 @@ constexpr Advice kAdvice[] = {
     {"main.routesReload*", "use `drom run --dev`"},
     {"main.shutdownTimeout", "use `drom run --shutdown-timeout`"},
     {"main.duration*",
-     "with drom.defaults=0.5, durationMaxSeconds, durationMaxIdleSeconds and durationMaxMessages end the run"},
+     "durationMaxSeconds, durationMaxIdleSeconds and durationMaxMessages end the run"},
     {"main.fileConfigurations, main.propertyPlaceholderLocation",
      "move these properties to application.properties, or to the file of a profile"},
     {"opentelemetry.*, opentelemetry2.*, telemetryDev.*",
@@ -96,6 +105,15 @@ bool is_listed(std::string_view list, std::string_view name, std::string_view va
     row.remove_suffix(1);
     return row.ends_with('.') ? setting_below(name, row).has_value()
                               : folded.starts_with(folded_setting(row));
+  });
+}
+
+// Unlike Camel's settings, ours have one spelling.
+bool is_own_setting(std::string_view name) {
+  return std::ranges::any_of(split_list(kOwnSettings), [&](const std::string& row) {
+    const size_t star = row.find('*');
+    if (star == kNone) return name == "drom." + row;
+    return name.starts_with("drom." + row.substr(0, star)) && name.ends_with(row.substr(star + 1));
   });
 }
 
@@ -136,7 +154,7 @@ class SettingsCheck {
     walk(spec, [this](const StepSpec& node) {
       for (const OptionText& option : node.options)
         for (const std::string* const text : {&option.text, &option.expression.text})
-          if (text->contains(":camel.")) texts_ += *text + '\n';
+          if (text->contains(":camel.") || text->contains(":drom.")) texts_ += *text + '\n';
     });
     // First, because looking at a value counts as reading it. A route that reads the settings of
     // a server does not secure it.
@@ -157,6 +175,8 @@ class SettingsCheck {
         report(name, false, "the server has no login, and TLS only with drom.http.certificateFile");
       else if (name.starts_with('%') && name.contains(".camel."))
         report(name, false, "move it to application-PROFILE.properties");
+      else if (setting_below(name, "drom"))
+        check_own(name);
     }
   }
 
@@ -190,6 +210,19 @@ class SettingsCheck {
       if (is_listed(names, name) && !is_listed(option, name))
         return iequals(value_of(std::string("camel.") + option), "false");
     return false;
+  }
+
+  // A placeholder can read any name.
+  void check_own(const std::string& name) {
+    if (is_own_setting(name) || properties_.was_read(name) || texts_.contains(name)) return;
+    std::vector<std::string> known;
+    for (const std::string& row : split_list(kOwnSettings))
+      if (!row.contains('*')) known.push_back("drom." + row);
+    for (const char* const common : {"drom.http.host", "drom.http.port", "drom.management.port"})
+      known.emplace_back(common);
+    report(name, false,
+           near_candidate(name, known) ? did_you_mean(name, known)
+                                       : "remove it; `drom doc settings` lists those that work");
   }
 
   void check(const std::string& setting) {

@@ -25,15 +25,13 @@ void size_batches(const RouteFacts& route, const ConsumerTraits& source, RoutePl
   const size_t wanted = block ? block->block.size : 1;
   // A source without any of these has asked for one message after the other.
   if (source.keyed || source.overtakes || source.poll_max > 1) {
-    const size_t most =
-        std::max({source.window, source.together_max, route.extended ? source.extended_max : 1});
+    const size_t most = std::max({source.window, source.together_max, source.block_max});
     plan.poll_max = std::max(source.poll_max, std::min(wanted, most));
   }
   if (plan.poll_max == 1 && !block && route.batches.effect < route.batches.steps.size())
     plan.obstacle = {.cause = "its source gives one message at a time"};
   if (plan.poll_max >= wanted) return;
   plan.obstacle = {"its source holds " + std::to_string(plan.poll_max) + " at a time"};
-  if (source.extended_max > plan.poll_max) plan.obstacle.cure = extension_cure();
 }
 
 std::string line_of(const Obstacle& obstacle, std::string_view indent) {

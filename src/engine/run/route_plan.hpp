@@ -13,7 +13,6 @@ inline constexpr size_t kTogetherMax = 256;
 struct RouteFacts {
   BatchPlan batches;
   bool fast = true;               // drom.fastPaths
-  bool extended = false;          // drom.extendedBatches
   bool wants_batches = false;     // it leads to a block with `batch`
   bool takes_batches = false;     // each of its steps would, by itself
   bool pipelines = false;         // only its last step waits, and that takes overlapping calls

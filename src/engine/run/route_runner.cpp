@@ -49,7 +49,6 @@ const RouteFacts& RouteRunner::facts() {
   RouteFacts& out =
       facts_.emplace(RouteFacts{.batches = plan_batches(pipeline_->steps(), inputs),
                                 .fast = fast.on,
-                                .extended = fast.extended,
                                 .wants_batches = !blocks_under(pipeline_->steps(), inputs).empty(),
                                 .takes_batches = completions_.empty() && pipeline_->takes_batches(),
                                 .pipelines = pipelines(),

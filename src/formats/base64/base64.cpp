@@ -66,7 +66,7 @@ ConfigSpec base64_spec() {
        .fallback = "76"},
       {.name = "lineSeparator", .doc = "Ends each line, also the last; CR LF by default."},
       flag("urlSafe", "Writes - and _ instead of + and /, and no padding."),
-      codec::later_type_option(kBase64Type),
+      codec::content_type_option(kBase64Type),
   };
   spec.example = "- marshal:\n    base64: {lineLength: 0}\n";
   return spec;
@@ -86,7 +86,8 @@ std::unique_ptr<DataFormat> make_base64(const Config& config, BuildContext& cont
 }  // namespace
 
 void register_base64_format(Registry& registry) {
-  registry.add_format({.name = "base64", .spec = base64_spec, .make = make_base64});
+  registry.add_format(
+      {.name = "base64", .spec = base64_spec, .make = make_base64, .type_lasts = false});
   registry.allow_copies(PartKind::format, "base64");
 }
 

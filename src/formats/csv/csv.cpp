@@ -56,7 +56,7 @@ class Format final : public DataFormat, public CuttingFormat {
     for (const auto& [name, value] : row) columns_.emplace_back(name);
     if (!moved) return {};
     return options_.site.guessed(
-        {Guess::lossy_conversion, "shifted-columns", {}, Certainty::certain},
+        {Guess::lossy_conversion, "shifted-columns", Certainty::certain},
         "a key has another position than in the row before, so the columns shift",
         "name the columns with `header`, and add `skipHeaderRecord: true`");
   }
@@ -79,7 +79,8 @@ std::unique_ptr<DataFormat> make(const Config& config, BuildContext& context) {
 }  // namespace csv
 
 void register_csv_format(Registry& registry) {
-  registry.add_format({.name = "csv", .spec = csv::format_spec, .make = csv::make});
+  registry.add_format(
+      {.name = "csv", .spec = csv::format_spec, .make = csv::make, .type_lasts = false});
   registry.allow_copies(PartKind::format, "csv");
 }
 

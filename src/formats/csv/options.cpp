@@ -3,15 +3,11 @@
 #include <set>
 
 #include "codec/options.hpp"
-#include "config/defaults.hpp"
 #include "config/option_value.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::csv {
 namespace {
-
-constexpr LaterDefault kNothingDropped{
-    {0, 5}, "false", "A row with more fields than names fails, and does not lose the rest."};
 
 constexpr size_t kDelimiterMax = 8;
 
@@ -70,10 +66,7 @@ class OptionReader {
     out.writes_header = !out.header.empty() && !out.skips_header;
     flag("writeHeader", out.writes_header);
     out.ignores_case = config_.flag("ignoreHeaderCase");
-    out.ignores_extra_fields = !out.header.empty();
-    if (config_.has("ignoreExtraFields"))
-      out.ignores_extra_fields = config_.flag("ignoreExtraFields");
-    out.drops_by_default = out.ignores_extra_fields && !config_.given("ignoreExtraFields");
+    out.ignores_extra_fields = config_.flag("ignoreExtraFields");
     out.keeps_header_by_default = !out.skips_header && !config_.given("skipHeaderRecord");
     out.allows_short_end = config_.flag("allowShortLastRow");
     flag("ignoreSurroundingSpaces", out.trims_names);
@@ -197,10 +190,8 @@ std::vector<OptionSpec> option_specs() {
       flag("ignoreHeaderCase", "Keys of the maps that unmarshal makes match in any case."),
       flag("allowMissingColumnNames",
            "Accepts columns without a name. A map has the last one under the empty key."),
-      with_later(
-          flag("ignoreExtraFields",
-               "useMaps drops fields behind the last column. Default: if `header` is given.", ""),
-          kNothingDropped),
+      flag("ignoreExtraFields",
+           "useMaps drops fields behind the last column. Otherwise such a row fails."),
       flag("allowShortLastRow",
            "Unmarshal accepts a last row that has no line end and fewer fields than all others."),
       {.name = "skipLines",
@@ -259,7 +250,7 @@ ConfigSpec format_spec() {
   spec.doc = "Delimited text to a list of rows and back. A row is a list or a map of texts.";
   spec.scalar = "delimiter";
   spec.options = option_specs();
-  spec.options.push_back(codec::later_type_option(kCsvType));
+  spec.options.push_back(codec::content_type_option(kCsvType));
   spec.foreign = {{"formatName", "write `format`"},
                   {"formatRef", "write `format` and the options that differ from it"},
                   {"marshallerFactoryRef", "shape the rows in a step before marshal"},

@@ -50,7 +50,6 @@ struct Options {
   bool ignores_extra_fields = false;
   bool trims_names = true;
   bool allows_short_end = false;
-  bool drops_by_default = false;         // ignoreExtraFields is not written
   bool keeps_header_by_default = false;  // skipHeaderRecord is not written
   GuessSite site;
 };

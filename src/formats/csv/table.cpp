@@ -159,13 +159,6 @@ Result<Value> Table::to_map(List& fields, const Reader& reader) const {
     if (i < names_.size()) {
       if (!names_[i].empty() || i == last_unnamed_)
         InPlace::append(out, names_[i]) = std::move(fields[i]);
-    } else if (options_.drops_by_default && !is_blank(fields[i])) {
-      const Result<void> fine = options_.site.guessed(
-          {Guess::lossy_conversion, "dropped-fields", {}, Certainty::certain},
-          "a row has more fields than `header` has names, and the rest is dropped",
-          "name all columns, or write ignoreExtraFields: true drops the rest, and false refuses the row");
-      if (!fine) return fine.error();
-      break;
     } else if (!options_.ignores_extra_fields && !trimmed(fields[i].raw()).empty()) {
       return reader.row_error(
           "the row has " + std::to_string(fields.size()) + " fields, the header has " +

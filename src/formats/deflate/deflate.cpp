@@ -61,7 +61,7 @@ ConfigSpec deflater_spec() {
        .minimum = -1,
        .maximum = 9},
       codec::decompressed_size_option(),
-      codec::later_type_option(type_of(kFraming)),
+      codec::content_type_option(type_of(kFraming)),
   };
   spec.example = "- marshal:\n    " + spec.name + ": {}\n";
   return spec;
@@ -73,7 +73,8 @@ FormatInfo deflater() {
           .spec = deflater_spec<kFraming>,
           .make = [](const Config& config, BuildContext&) -> std::unique_ptr<DataFormat> {
             return std::make_unique<Deflater>(kFraming, config);
-          }};
+          },
+          .type_lasts = false};
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ ConfigSpec yaml_spec() {
        .doc = "A message fails if it has more aliases of lists and maps.",
        .fallback = "50",
        .minimum = 0},
-      codec::later_type_option(kYamlType),
+      codec::content_type_option(kYamlType),
       codec::result_size_option(),
       codec::tree_type_option(),
       flag("useApplicationContextClassLoader", unused, ""),
@@ -75,7 +75,7 @@ std::unique_ptr<DataFormat> make_yaml(const Config& config, BuildContext& contex
 }  // namespace
 
 void register_yaml_format(Registry& registry) {
-  registry.add_format({.name = "yaml", .spec = yaml_spec, .make = make_yaml});
+  registry.add_format({.name = "yaml", .spec = yaml_spec, .make = make_yaml, .type_lasts = false});
   registry.allow_copies(PartKind::format, "yaml");
 }
 

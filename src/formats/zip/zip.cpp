@@ -109,7 +109,7 @@ ConfigSpec zip_spec() {
       flag("allowEmptyDirectory", "That list has an empty item for each folder."),
       flag("preservePathElements", "Marshal keeps the folders of CamelFileName."),
       codec::decompressed_size_option(),
-      codec::later_type_option(kZipType),
+      codec::content_type_option(kZipType),
       {.name = "maxEntries",
        .type = OptionType::integer,
        .doc = "A message fails if its archive has more files and folders.",
@@ -129,7 +129,7 @@ std::unique_ptr<DataFormat> make_zip(const Config& config, BuildContext& context
 }  // namespace
 
 void register_zip_format(Registry& registry) {
-  registry.add_format({.name = "zipFile", .spec = zip_spec, .make = make_zip});
+  registry.add_format({.name = "zipFile", .spec = zip_spec, .make = make_zip, .type_lasts = false});
   registry.allow_copies(PartKind::format, "zipFile");
 }
 

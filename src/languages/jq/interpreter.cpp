@@ -89,13 +89,12 @@ class Interpreter {
       if (added) at->second = ask(subject, name);
       return at->second;
     };
-    const bool keeps_types = (settings & kKeepsTypes) != 0;
     std::string field;
     if ((settings & kDirectFirst) != 0)
-      if (std::optional<List> outputs = directly(text, request[2], once, keeps_types, field))
+      if (std::optional<List> outputs = directly(text, request[2], once, field))
         return Value(std::move(*outputs));
     const Result<jq_state*> state = compiled(text, (settings & kUnchecked) == 0);
-    Result<Value> out = state ? run_in_libjq(*state, request[2], once, keeps_types) : state.error();
+    Result<Value> out = state ? run_in_libjq(*state, request[2], once) : state.error();
     if (!out && !field.empty() && out.error().hint.empty())
       out.error().hint = "the last field that the program has read is ." + field;
     return out;
@@ -105,13 +104,13 @@ class Interpreter {
   // Here it has time for an input that was too large for the engine's thread. Several functions of
   // libjq take quadratic time.
   std::optional<List> directly(const std::string& text, const Value& input, const Sandbox::Ask& ask,
-                               bool keeps_types, std::string& failed_at) {
+                               std::string& failed_at) {
     if (direct_.size() >= kProgramsMax) direct_.clear();
     const auto [at, added] = direct_.try_emplace(text);
     if (added) at->second = direct::Program::compile(text);
     if (!at->second) return std::nullopt;
     const auto has_time = [] { return Sandbox::share_of_time_left() > 0.5; };
-    return at->second->outputs(input, ask, 0, {keeps_types, has_time, &failed_at});
+    return at->second->outputs(input, ask, 0, {has_time, &failed_at});
   }
 
   Result<jq_state*> compiled(const std::string& text, bool checks) {

@@ -8,8 +8,7 @@ namespace drom::jq {
 // The result of a request is the list of the program's outputs.
 // The settings of a request are null, or a sum of these.
 inline constexpr int64_t kUnchecked = 1;    // does not look for guesses
-inline constexpr int64_t kKeepsTypes = 2;   // the option keepTypes
-inline constexpr int64_t kDirectFirst = 4;  // libjq runs only if the direct evaluator declines
+inline constexpr int64_t kDirectFirst = 2;  // libjq runs only if the direct evaluator declines
 
 Sandbox::Serve make_interpreter();
 

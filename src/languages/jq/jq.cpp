@@ -30,7 +30,6 @@ ConfigSpec jq_spec() {
   spec.scalar = "expression";
   spec.options = {expression_text_option("The program.")};
   SandboxedExpression::add_options(spec);
-  spec.options.push_back(SandboxedExpression::keep_types_option());
   spec.example = "- setBody:\n    jq: \"{id, total: (.items | map(.price) | add)}\"\n";
   return spec;
 }
@@ -86,8 +85,7 @@ class Jq final : public SandboxedExpression, public Selection {
     direct_ = jq::direct::Program::compile(text_, &why);
     if (!direct_) SlowWays::note("jq runs in a child process, not in the engine: " + why);
     if (direct_) reads_input_ = direct_->reads_input();
-    keeps_types_ = options.flag("keepTypes");
-    settings_ = (keeps_types_ ? jq::kKeepsTypes : 0) | (direct_ ? jq::kDirectFirst : 0);
+    settings_ = direct_ ? jq::kDirectFirst : 0;
     steps_max_ =
         jq::direct::steps_within(options.duration("maxCpuTime"), options.integer("maxMemory"));
     // A child that starts late compiles the program within the budget of a message.
@@ -125,7 +123,7 @@ class Jq final : public SandboxedExpression, public Selection {
     if (out.former() == Value::Former::bytes)
       if (Result<void> kept =
               guessed(scope, Guess::changed_value, "jq gives bytes back as a base64 text",
-                      "set keepTypes for the bytes, or write @base64 for the text", this);
+                      "only copy the value to keep the bytes, or write @base64 for the text", this);
           !kept)
         return kept.error();
     const bool wrap = lists_ || type_ == expr::TypeName::list;
@@ -139,14 +137,14 @@ class Jq final : public SandboxedExpression, public Selection {
     if (count == 0) {
       if (text_.contains("empty")) return {};
       return guessed(
-          scope, {Guess::no_match, "no-output", {0, 5}},
+          scope, {Guess::no_match, "no-output"},
           "the jq program has no output, so its whole value is null",
           "give each part that can find nothing a default, as in `(.a[] | select(.b)) // null`",
           this);
     }
     const int shape = count == 1 ? kOne : kSeveral;
     if ((shapes_->fetch_or(shape) | shape) == shape) return {};
-    return guessed(scope, {Guess::mixed_kinds, "one-or-several", {0, 5}},
+    return guessed(scope, {Guess::mixed_kinds, "one-or-several"},
                    "the jq program gives a list for several outputs, and no list for a single one",
                    "put it in [ ] for a list, or in first( ) for one", this);
   }
@@ -154,7 +152,7 @@ class Jq final : public SandboxedExpression, public Selection {
   // The search for guesses costs time and memory in libjq, and must not end a program that fits without it.
   [[gnu::cold]] Result<Value> call_unchecked(const Exchange& exchange,
                                              const EvalScope& scope) const {
-    const Value unchecked(jq::kUnchecked | (keeps_types_ ? jq::kKeepsTypes : 0));
+    const Value unchecked(jq::kUnchecked);
     Result<Value> out = document_of(exchange, scope);
     if (out) out = call(std::move(*out), exchange, scope, &unchecked);
     if (!out) return out;
@@ -224,8 +222,7 @@ class Jq final : public SandboxedExpression, public Selection {
   std::optional<Result<Value>> reply_in_process(const Value& document, const Exchange&,
                                                 const Sandbox::Ask& ask) const override {
     std::optional<List> outputs =
-        direct_ ? direct_->outputs(document, ask, steps_max_, {.keeps_types = keeps_types_})
-                : std::nullopt;
+        direct_ ? direct_->outputs(document, ask, steps_max_) : std::nullopt;
     if (!outputs) return std::nullopt;
     return Result<Value>(Value(std::move(*outputs)));
   }
@@ -249,7 +246,6 @@ class Jq final : public SandboxedExpression, public Selection {
   std::optional<jq::direct::Program> direct_;
   int64_t steps_max_ = 0;
   bool reads_input_ = true;
-  bool keeps_types_ = false;
   bool lists_ = false;
   bool has_both_spellings_ = false;
 };

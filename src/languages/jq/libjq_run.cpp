@@ -94,8 +94,8 @@ std::optional<Doubt> take_examination(jv question) {
 class Run {
  public:
   // `calls` gets the results of the functions for dates and money.
-  Run(const Sandbox::Ask& ask, LongNumbers& numbers, Pass pass, List& calls, bool keeps_types)
-      : ask_(ask), numbers_(numbers), pass_(pass), calls_(calls), originals_(keeps_types) {
+  Run(const Sandbox::Ask& ask, LongNumbers& numbers, Pass pass, List& calls)
+      : ask_(ask), numbers_(numbers), pass_(pass), calls_(calls) {
     numbers.begin(pass);
   }
   Run(const Run&) = delete;
@@ -361,13 +361,12 @@ std::string take_text(jv value) {
   return out;
 }
 
-Result<Value> run_in_libjq(jq_state* state, const Value& input, const Sandbox::Ask& ask,
-                           bool keeps_types) {
+Result<Value> run_in_libjq(jq_state* state, const Value& input, const Sandbox::Ask& ask) {
   LongNumbers numbers;
   numbers.collect(input);
   const auto run = [&](Pass pass, List& calls) {
     calls.clear();
-    return Run(ask, numbers, pass, calls, keeps_types).outputs(state, input);
+    return Run(ask, numbers, pass, calls).outputs(state, input);
   };
   List calls, second_calls;
   size_t large = numbers.large_count();

@@ -11,8 +11,7 @@ extern "C" {
 namespace drom::jq {
 
 // The list of the outputs.
-Result<Value> run_in_libjq(jq_state* state, const Value& input, const Sandbox::Ask& ask,
-                           bool keeps_types);
+Result<Value> run_in_libjq(jq_state* state, const Value& input, const Sandbox::Ask& ask);
 
 Error would_round();
 // Like the functions of libjq, those named take_ free their argument.

@@ -19,12 +19,11 @@ bool differs_from_its_text(const Value& value) {
 }
 
 void Originals::add(const char* string, const Value& original, const Value& seen) {
-  const Value& output = keeps_types_ && !original.is_text() ? original : seen;
+  const Value& output = original.is_text() ? seen : original;
   strings_[string] = {original, output};
 }
 
 void Originals::add(double number, const Value& original) {
-  if (!keeps_types_) return;
   const auto [known, added] = decimals_.emplace(number, original.as_decimal() ? original : Value());
   if (!added && known->second.to_text() != original.to_text()) known->second = Value();
 }

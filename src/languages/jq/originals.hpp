@@ -16,8 +16,6 @@ bool differs_from_its_text(const Value& value);
 // A string of libjq is known by its address, which its copies share. The caller keeps it alive.
 class Originals {
  public:
-  explicit Originals(bool keeps_types) : keeps_types_(keeps_types) {}
-
   // `seen` is the text of the string.
   void add(const char* string, const Value& original, const Value& seen);
   void add(double number, const Value& original);
@@ -32,7 +30,6 @@ class Originals {
     Value original, output;
   };
 
-  bool keeps_types_;
   std::map<const char*, Entry> strings_;
   std::map<double, Value> decimals_;  // null: the input has that number in several spellings
 };

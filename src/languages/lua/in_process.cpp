@@ -90,8 +90,7 @@ InProcess::InProcess(std::string text, int64_t steps_max, milliseconds time_max)
       time_max_(time_max),
       id_(next_script_id()) {}
 
-std::optional<Result<Value>> InProcess::run(bool script, const Sandbox::Ask& ask,
-                                            bool keeps_types) const {
+std::optional<Result<Value>> InProcess::run(bool script, const Sandbox::Ask& ask) const {
   const CLocale locale;
   thread_local Images images;
   const int64_t hook_steps = std::min(steps_, kStepsOfHook);
@@ -106,7 +105,6 @@ std::optional<Result<Value>> InProcess::run(bool script, const Sandbox::Ask& ask
                         .bytes = 2 * Arena::kBytes,
                         .origins = images.origins};
     Run run(state, ask, &allowance);
-    run.keeps_types = keeps_types;
     return run.execute(script);
   } catch (const GiveUp&) {
     return std::nullopt;

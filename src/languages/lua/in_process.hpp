@@ -13,8 +13,7 @@ class InProcess {
 
   // The reply of the interpreter (interpreter.hpp). nullopt: the script needs too many instructions,
   // too much time or memory, or a function that cannot be bounded. It has had no effect then.
-  std::optional<Result<Value>> run(bool script, const Sandbox::Ask& ask,
-                                   bool keeps_types = false) const;
+  std::optional<Result<Value>> run(bool script, const Sandbox::Ask& ask) const;
 
  private:
   std::string text_;

@@ -45,7 +45,6 @@ struct Interpreter {
       programs[text] = std::move(*code);
     }
     if (request.size() < 3) return Value();
-    const List& settings = *request[1].as_list();
     std::optional<Run> run;  // outlives the state, whose finalizers can use it
     const State state = new_state();
     open_libraries(state.get());
@@ -56,8 +55,8 @@ struct Interpreter {
       return loaded.error();
     lua_sethook(
         state.get(), [](lua_State*, lua_Debug*) { Sandbox::exceed(Sandbox::Budget::steps); },
-        LUA_MASKCOUNT, static_cast<int>(*settings[0].as_int()));
-    run.emplace(state.get(), ask, nullptr).keeps_types = *settings[1].as_bool();
+        LUA_MASKCOUNT, static_cast<int>(*request[1].as_int()));
+    run.emplace(state.get(), ask, nullptr);
     return run->execute(*request[2].as_bool());
   }
 };

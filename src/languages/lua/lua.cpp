@@ -36,7 +36,6 @@ ConfigSpec lua_spec() {
                           .fallback = "20000000",
                           .minimum = 1,
                           .maximum = INT32_MAX});
-  spec.options.push_back(SandboxedExpression::keep_types_option());
   spec.example = "- setHeader:\n    name: total\n    lua: body.price * body.count\n";
   return spec;
 }
@@ -114,8 +113,7 @@ class Lua final : public SandboxedExpression, public Script {
   using SandboxedExpression::SandboxedExpression;
 
   bool configure(const Config& options, ExpressionError& error) {
-    keeps_types_ = options.flag("keepTypes");
-    settings_ = List{options.integer("maxSteps"), keeps_types_};
+    settings_ = options.integer("maxSteps");
     if (const std::string_view name = lua::unbounded_function_in(text_); !name.empty())
       SlowWays::note("lua starts again in a child process when it calls " + std::string(name));
     in_process_.emplace(text_, options.integer("maxSteps"));
@@ -180,7 +178,7 @@ class Lua final : public SandboxedExpression, public Script {
  private:
   std::optional<Result<Value>> reply_in_process(const Value& script, const Exchange&,
                                                 const Sandbox::Ask& ask) const override {
-    return in_process_->run(*script.as_bool(), ask, keeps_types_);
+    return in_process_->run(*script.as_bool(), ask);
   }
 
   Result<Value> checked_call(bool script, const Exchange& exchange, const EvalScope& scope) const {
@@ -221,7 +219,6 @@ class Lua final : public SandboxedExpression, public Script {
   }
 
   std::optional<lua::InProcess> in_process_;
-  bool keeps_types_ = false;
   bool expects_object_ = false;
   bool has_return_ = false;
   bool lacks_result_ = false;

@@ -106,8 +106,6 @@ const Value* origin_of(lua_State* state) {
 // The table's own push() has made room on the stack.
 void push_item(lua_State* state, const Value& item) {
   if (item.is_int()) return lua_pushinteger(state, *item.as_int());
-  if (item.is_text() && item.former() == Value::Former::same && !StateOwner::of(state).keeps_types)
-    return push_text(state, item.raw());
   push(state, item);
 }
 
@@ -251,7 +249,6 @@ void push(lua_State* state, const Value& value) {
   push_plain(state, value);
   StateOwner& owner = StateOwner::of(state);
   if (value.is_null() || value.is_bool()) return owner.json_scalars.enter(value);
-  if (!owner.keeps_types && value.former() == Value::Former::same) return;
   if (lua_type(state, -1) == LUA_TSTRING) {
     const auto [known, added] = owner.strings.emplace(text_at(state, -1), value);
     if (!added && known->second.kind() != value.kind()) known->second = plain_string(known->first);

@@ -42,9 +42,8 @@ struct StateOwner {
 
   Allowance* const allowance;   // null in a child process
   bool has_finalizers = false;  // a script has set a metatable with __gc
-  bool keeps_types = false;     // the option
   JsonScalars json_scalars;
-  // The origins of floats and strings: results of functions, and with keeps_types also the exchange's.
+  // The origins of floats and strings: results of functions, and the exchange's values.
   // One that stands for several values gives its plain self.
   std::map<double, Value> decimals;
   std::map<std::string, Value, std::less<>> strings;

@@ -34,7 +34,7 @@ struct TenantOptions {
   std::string pattern;
   std::string query;
   bool databases = false;
-  bool own_keys = false, own_sql = false, keeps = false;  // see OwnTenant
+  bool own_keys = false, own_sql = false;  // see OwnTenant
   explicit operator bool() const { return !pattern.empty() || !query.empty(); }
 };
 
@@ -60,7 +60,7 @@ struct OutboxOptions {
   ExpressionPtr time_to_live;
   ExpressionPtr payload;  // null: the body
   std::vector<std::string> headers;
-  std::optional<bool> keeps_envelope;
+  bool keeps_envelope = true;
   // Consumer.
   std::string subscriber;    // empty: the events are this relay's alone
   bool distributes = false;  // sent means copied to all subscribers

@@ -237,7 +237,7 @@ Value store_headers(const Headers& headers, const HeaderFilter& filter, bool jso
   if (!repeats.empty()) kept.append(std::string(kRepeats), std::move(repeats));
   if (filter.keeps_envelope()) kept.append(std::string(kEnvelope), std::move(properties));
   if (!local.empty()) kept.append(std::string(kLocal), std::move(local));
-  if (tenant && tenant->is_kept) kept.append(std::string(kOwnTenant), stored_tenant(*tenant));
+  if (tenant) kept.append(std::string(kOwnTenant), stored_tenant(*tenant));
   if (caught) {
     Error clean = *caught;
     for (std::string* const text : {&clean.what, &clean.where, &clean.hint, &clean.type})

@@ -91,7 +91,7 @@ expr::ZonePtr check_deadline(const StepSpec& spec, const Config& config, BuildCo
   const Result<milliseconds> left =
       value ? time_left(*value, kTimeoutMax, *zone, context.clock().wall()) : milliseconds(0);
   if (!left)
-    context.diagnostics().warning(code_of({Guess::unclear_time, "unreadable-deadline", {0, 5}}),
+    context.diagnostics().warning(code_of({Guess::unclear_time, "unreadable-deadline"}),
                                   config.where("deadline"), left.error().what, left.error().hint);
   return *zone;
 }

@@ -9,7 +9,7 @@
 namespace drom::saga {
 namespace {
 
-constexpr Hazard kInCalledRoute{Guess::no_effect, "stop-in-called-route", {0, 5}};
+constexpr Hazard kInCalledRoute{Guess::no_effect, "stop-in-called-route"};
 
 // NOLINTBEGIN(misc-no-recursion): as deep as the route files; each route is visited once
 class StopFinder {

@@ -14,7 +14,6 @@ namespace drom {
 struct OwnTenant {
   std::string place;        // its schema or database; has no slash
   std::string data_source;  // whose `sql:` steps run in that schema; empty: none
-  bool is_kept = false;     // it also reaches polled queries, and passes through an outbox
 };
 using OwnTenantPtr = std::shared_ptr<OwnTenant>;
 
@@ -26,18 +25,16 @@ inline void set_tenant(Exchange& exchange, OwnTenantPtr tenant) {
     attach_lasting(exchange, typeid(OwnTenant), std::move(tenant));
 }
 
+// Without the third member, a process of 0.5.0 would drop the tenant in an outbox.
 inline Value stored_tenant(const OwnTenant& tenant) {
-  List out{tenant.place, tenant.data_source};
-  if (tenant.is_kept) out.emplace_back(true);
-  return out;
+  return List{tenant.place, tenant.data_source, true};
 }
 
 // Null if `stored` is not from stored_tenant().
 inline OwnTenantPtr restored_tenant(const Value& stored) {
   const List* const parts = stored.as_list();
   if (!parts || parts->size() < 2) return nullptr;
-  return std::make_shared<OwnTenant>(
-      OwnTenant{(*parts)[0].to_text(), (*parts)[1].to_text(), parts->size() > 2});
+  return std::make_shared<OwnTenant>(OwnTenant{(*parts)[0].to_text(), (*parts)[1].to_text()});
 }
 
 // The key as it is stored or shared: PLACE/KEY, and without a tenant KEY.
@@ -59,8 +56,7 @@ struct TenantSources {
   }
   std::map<std::string, bool> routes;  // by id: whether it attaches the tenant
   std::set<std::string> data_sources;  // see OwnTenant
-  std::set<std::string> keeping;       // the routes that attach a tenant that is kept
-  std::set<std::string> relays;        // the routes that get such a tenant back from an outbox
+  std::set<std::string> relays;        // the routes that get the tenant back from an outbox
 };
 
 }  // namespace drom

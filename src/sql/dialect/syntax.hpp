@@ -59,7 +59,6 @@ struct SessionState {
   };
   Kind kind = Kind::none;
   const char* what = "";
-  const char* cure = "";
 };
 
 struct Syntax {

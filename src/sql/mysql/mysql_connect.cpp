@@ -267,7 +267,7 @@ Result<void> MysqlConnection::apply_settings() {
   if (Result<void> done = run_text(settings); !done) return done;
   if (Result<void> done = run_text("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"); !done)
     return done;
-  return options_.reset_sessions.has_value() ? Result<void>() : track_state();
+  return options_.cleans_sessions ? track_state() : Result<void>();
 }
 
 Result<void> MysqlConnection::set_up() {

@@ -254,7 +254,7 @@ async<> PgConnection::discard_ahead() {
 }
 
 bool PgConnection::send_ahead(const std::shared_ptr<PgHeir>& heir) {
-  if (!heir || !heir->trip || has_state_ || !is_ready(*heir->trip)) return true;
+  if (!heir || !heir->trip || !is_ready(*heir->trip)) return true;
   const bool continues = std::exchange(continues_, false);
   const size_t guard_answers = guard_answers_;
   const bool sent = send(*heir->trip);
@@ -280,8 +280,6 @@ async<Result<std::vector<Rows>>> PgConnection::run_once(const PgTrip& trip,
   busy_ = true;
   before_commit_ = true;
   has_statements_ = !trip.commands.empty();
-  has_state_ |=
-      !options_.cleans_sessions && std::ranges::any_of(trip.commands, &Command::closes_session);
   const Cancellation::Hook hook(cancellation, [this] {
     cancelling_ = true;
     watcher_.interrupt();
@@ -409,8 +407,8 @@ async<Result<void>> PgConnection::roll_back() {
 }
 
 bool PgConnection::reusable() const {
-  return !busy_ && !guards_ahead_ && !cancelling_ && !read_only_ && !has_state_ &&
-         !needs_cleaning_ && !server_->is_left() && PQstatus(handle_.get()) == CONNECTION_OK &&
+  return !busy_ && !guards_ahead_ && !cancelling_ && !read_only_ && !needs_cleaning_ &&
+         !server_->is_left() && PQstatus(handle_.get()) == CONNECTION_OK &&
          PQtransactionStatus(handle_.get()) == PQTRANS_IDLE;
 }
 

@@ -233,7 +233,6 @@ class PgConnection {
   bool cancelling_ = false;
   bool cancel_sent_ = false;
   bool before_commit_ = false;
-  bool has_state_ = false;  // see Command::closes_session
   // With cleanSessions: the statements that undo what a route has left, and whether they are due.
   std::vector<std::string> cleaning_;
   bool needs_cleaning_ = false;

@@ -157,7 +157,7 @@ Result<Rows> SqlServerSession::execute_as(const Command& command, TextsAs texts,
   }
   changed_ = changed_ || (text->sets_options && command.server_zone);
   moved_ = moved_ || text->changes_database;
-  if (options_.reset_sessions.value_or(true)) find_context_changes(command.sql, context_);
+  if (options_.cleans_sessions) find_context_changes(command.sql, context_);
   Result<Rows> rows = parameters.empty() && !text->hides_counts
                           ? run(direct_, text->sql)
                           : run_prepared(text->sql, std::move(parameters));

@@ -14,7 +14,7 @@ constexpr size_t kBackupPart = 32;
 std::shared_ptr<GroupedMessages> members_for(const MergeRule& rule, const Exchange& first) {
   using enum GroupedMessages::Form;
   if (rule.collector->keeps_headers()) return std::make_shared<GroupedMessages>();
-  const bool keeps = rule.keeps_envelopes == true;
+  const bool keeps = rule.keeps_envelopes;
   if (rule.collector->kind != Collector::Kind::bodies || (!keeps && !envelope::is_record(first)))
     return nullptr;
   auto out = std::make_shared<GroupedMessages>();
@@ -35,7 +35,7 @@ void keep_first_members(GroupedMessages& group, size_t count) {
 
 void GroupContent::note_member(const MergeRule& rule, const Exchange& part) {
   keep_first_members(*members_, length_before_);  // drops an undone part
-  const bool reports = rule.keeps_envelopes != false;
+  const bool reports = rule.keeps_envelopes;
   if (members_->form == GroupedMessages::Form::bodies && part.message.body.is_null()) {
     members_->lacks_tombstones |= reports && !part.key.empty();
     return;

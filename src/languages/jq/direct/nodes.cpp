@@ -44,7 +44,7 @@ std::optional<List> Program::outputs(const Value& input, Ask ask, int64_t steps_
   Evaluation run(*tree_, input, ask, steps_max, options.may_continue);
   List out;
   run.each(*tree_->root, input, [&](const Value& one) {
-    out.push_back(run.exported(one, options.keeps_types));
+    out.push_back(run.exported(one, true));
     return run.running();
   });
   if (run.running()) return out;

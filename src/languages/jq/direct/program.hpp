@@ -34,7 +34,6 @@ using Ask = Callback<Value, std::string_view, std::string_view>;
 int64_t steps_within(milliseconds cpu_time, int64_t memory_bytes);
 
 struct Options {
-  bool keeps_types = false;  // bytes, times and decimals of the input leave as they came
   // Asked whenever the steps are used up. True grants more.
   bool (*may_continue)() = nullptr;
   std::string* failed_at = nullptr;  // after an uncaught error, gets the last field that was read

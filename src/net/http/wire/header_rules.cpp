@@ -39,10 +39,14 @@ bool goes_into_answer(const Headers::Entry& entry, bool own_body) {
   return nature == HeaderNature::plain || nature == HeaderNature::client;
 }
 
-const Value* chosen_status(const Headers& headers) {
-  for (const Headers::Entry& entry : headers)
-    if (iequals(entry.first, "CamelHttpResponseCode"))
-      return entry.origin == HeaderOrigin::parameter ? nullptr : &entry.second;
+const Value* chosen_status(const Message& message) {
+  for (const Headers::Entry& entry : message.headers) {
+    if (!iequals(entry.first, "CamelHttpResponseCode")) continue;
+    if (entry.origin != HeaderOrigin::parameter) return &entry.second;
+    const bool passes_failure =
+        message.answer && message.has_its_own_body() && entry.second.to_int().value_or(0) >= 400;
+    return passes_failure ? &entry.second : nullptr;
+  }
   return nullptr;
 }
 

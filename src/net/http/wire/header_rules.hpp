@@ -22,8 +22,8 @@ bool goes_into_request(const Headers::Entry& entry, const RequestPassage& passag
 bool goes_into_answer(const Headers::Entry& entry, bool own_body);
 
 // The status that the route has for its caller. Null if there is none, or only that of a call which
-// does not return it.
-const Value* chosen_status(const Headers& headers);
+// does not return it. The unchanged body of a failed call always has its status.
+const Value* chosen_status(const Message& message);
 
 // Prepares for a new response: drops headers that describe the old body, and keeps the previous
 // server's credentials from being forwarded.

@@ -353,10 +353,9 @@ Result<Exchange> TenantStore::restore(RelayRow row) const {
   for (const char* const name : {"tenant", "outbox.tenant"})
     out->message.headers.set(name, served->second->tenant->name);
   if (options_.tenants.own_keys)
-    set_tenant(
-        *out, std::make_shared<OwnTenant>(OwnTenant{
-                  served->second->tenant->place, options_.tenants.own_sql ? s_.database.name() : "",
-                  options_.tenants.keeps}));
+    set_tenant(*out, std::make_shared<OwnTenant>(
+                         OwnTenant{served->second->tenant->place,
+                                   options_.tenants.own_sql ? s_.database.name() : ""}));
   return out;
 }
 

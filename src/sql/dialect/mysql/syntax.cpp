@@ -10,14 +10,13 @@ SessionState mysql_state_left(const std::vector<std::string_view>& tokens) {
   using enum SessionState::Kind;
   if (tokens.size() < 2) return {unseen};  // as of /*! SET ... */
   if (begins_with(tokens, "set @") || has_words(tokens, "into @") || has_words(tokens, ": ="))
-    return {kept, "the variable", "keep the value in the message"};
+    return {kept, "the variable"};
   if (is_one_of(tokens[0], "use prepare") ||
       (is_one_of(tokens[0], "set") && !is_one_of(tokens[1], "statement global persist password")))
-    return {kept, "the setting", "let the server give it to each session"};
+    return {kept, "the setting"};
   if (has_words(tokens, "temporary table") && is_one_of(tokens[0], "create"))
-    return {kept, "the temporary table", "use WITH"};
-  if (has_words(tokens, "get_lock (") || is_one_of(tokens[0], "lock"))
-    return {kept, "the lock", "lock a row with FOR UPDATE in a transacted block"};
+    return {kept, "the temporary table"};
+  if (has_words(tokens, "get_lock (") || is_one_of(tokens[0], "lock")) return {kept, "the lock"};
   return {is_plain_statement(tokens) ? none : unseen};
 }
 

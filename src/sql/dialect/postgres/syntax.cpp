@@ -24,13 +24,10 @@ SessionState state_of_calls(const std::vector<std::string_view>& tokens) {
   SessionState out;
   for (size_t i = 0; i < tokens.size(); ++i) {
     const std::string name = ascii_lower(trim(tokens[i].substr(tokens[i].rfind('.') + 1), "\""));
-    if (name == "set_config" && !ends_with_true(tokens, i))
-      return {kept, "the setting",
-              "give set_config true as its last argument in a transacted block"};
+    if (name == "set_config" && !ends_with_true(tokens, i)) return {kept, "the setting"};
     if (name == "set_config") out = {local, "the setting"};
     if (!name.starts_with("pg_advisory_") && !name.starts_with("pg_try_advisory_")) continue;
-    if (name.find("advisory_lock") != kNone)
-      return {kept, "the lock", "use pg_advisory_xact_lock in a transacted block"};
+    if (name.find("advisory_lock") != kNone) return {kept, "the lock"};
     if (name.find("xact_lock") != kNone) out = {local, "the lock"};
   }
   return out;
@@ -57,14 +54,14 @@ SessionState postgres_state_left(const std::vector<std::string_view>& tokens) {
   if (begins_with(tokens, "set transaction") || begins_with(tokens, "set constraints")) return {};
   if (is_one_of(tokens[0], "set") || has_words(tokens, "update pg_settings") ||
       (is_one_of(tokens[0], "do") && block_sets(tokens)))
-    return {kept, "the setting", "write SET LOCAL in a transacted block"};
+    return {kept, "the setting"};
   if (has_words(tokens, "on commit drop|delete")) return {local, "the temporary table"};
   const auto is_temporary = [](std::string_view name) { return name.starts_with("pg_temp."); };
   if ((has_words(tokens, "create|replace|local|global|into temp|temporary") &&
        !has_words(tokens, "insert into temp")) ||
       (is_one_of(tokens[0], "create") && std::ranges::any_of(tokens, is_temporary)))
-    return {kept, "the temporary table", "create it ON COMMIT DROP in a transacted block"};
-  if (has_words(tokens, "cursor with hold")) return {kept, "the cursor", "leave WITH HOLD out"};
+    return {kept, "the temporary table"};
+  if (has_words(tokens, "cursor with hold")) return {kept, "the cursor"};
   const SessionState called = state_of_calls(tokens);
   return called.kind != none || is_plain_statement(tokens) ? called : SessionState{unseen};
 }

@@ -8,8 +8,7 @@ namespace {
 // Without IF NOT EXISTS, the next message gets an error and not the rows of another.
 SessionState sqlite_state_left(const std::vector<std::string_view>& tokens) {
   if (!has_words(tokens, "create temp|temporary table if")) return {};
-  return {SessionState::Kind::kept, "the temporary table",
-          "leave IF NOT EXISTS out, and drop the table in the same transacted block"};
+  return {SessionState::Kind::kept, "the temporary table"};
 }
 
 }  // namespace

@@ -49,12 +49,12 @@ SessionState sqlserver_state_left(const std::vector<std::string_view>& tokens) {
   const bool scoped = std::ranges::count(tokens, "$1") > 0;
   if (has_words(tokens, "table|into #") && !has_words(tokens, "drop table") &&
       !has_words(tokens, "insert into #"))
-    return {scoped ? unseen : kept, "the temporary table", "use a table variable in one statement"};
+    return {scoped ? unseen : kept, "the temporary table"};
   if (has_words(tokens, "set language|dateformat|datefirst|deadlock_priority|identity_insert") &&
       !has_words(tokens, "off"))
-    return {scoped ? unseen : kept, "the setting", "set it inside of a procedure"};
+    return {scoped ? unseen : kept, "the setting"};
   if (has_words(tokens, "sp_getapplock|sys.sp_getapplock") && has_words(tokens, "'session'"))
-    return {kept, "the lock", "let the transaction own it"};
+    return {kept, "the lock"};
   if (has_words(tokens, "sp_set_session_context|sys.sp_set_session_context") ||
       has_words(tokens, "set context_info") || has_words(tokens, "exec|execute as user|login"))
     return {context, "the context of the session"};
