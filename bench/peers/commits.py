@@ -90,7 +90,7 @@ def quickstart(batch: bool = False) -> tuple[str | Path, ...]:
     """With `batch`, as in examples/quickstart. Without, every release runs it."""
     if not batch:
         return (filled("orders.yaml", accepted="", shipped=""),)
-    return filled("orders.yaml", accepted="batch: 64", shipped="batch: 500"), "-D", "drom.defaults=0.5"
+    return (filled("orders.yaml", accepted="batch: 64", shipped="batch: 500"),)
 
 
 def order_rate(store: Store, run: Callable[..., Program] = drom, check: Callable[[], None] = lambda: None, batch: bool = False,

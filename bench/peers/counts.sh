@@ -16,5 +16,6 @@ program=$(mktemp)
 trap 'rm -f "$program"' EXIT
 strip -o "$program" "$1"
 chmod +x "$program"
+export DROM_DEFAULTS=0.5 DROM_STRICT=0.5  # as the manual of 0.5.0 assumes; no later program reads them
 DROM_PROGRAM=$program DROM_SERVERS=${DROM_SERVERS-postgres kafka} \
   "$here/../../tests/support/with_servers.sh" "$python" -Bu "$here/counts.py" "${2:-}" "$(readlink -f "$baseline")"

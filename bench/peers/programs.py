@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Self
 
 HERE = Path(__file__).resolve().parent
-RELEASE = "0.4.0"
+RELEASE = "0.5.0"
 SCRATCH = tempfile.TemporaryDirectory(prefix="drom-peers.")
 
 LOGGER = "org.slf4j:slf4j-simple:2.0.20"
@@ -135,7 +135,8 @@ def proxy(port: int, server_port: int, round_trip_ms: int) -> Program:
 
 
 def release(*arguments: str | Path) -> Program:
-    return Program(output_of(HERE / "release.sh", RELEASE), "run", *arguments)
+    """With the two settings that its manual assumes."""
+    return Program(output_of(HERE / "release.sh", RELEASE), "run", *arguments, "-Ddrom.defaults=0.5", "-Ddrom.strict=0.5")
 
 
 def jdk(tool: str) -> str:

@@ -3,7 +3,7 @@
 # else builds it, into a cache outside the tree. VERSION can also be a commit.
 set -euo pipefail
 program=${XDG_CACHE_HOME:-$HOME/.cache}/dromedary/releases/$1/drom
-declare -A commits=([0.4.0]=fece0786)
+declare -A commits=([0.5.0]=3d17b4d6)
 packed=$(dirname "${BASH_SOURCE[0]}")/../../../shared/compat/program/drom-$1.xz
 if [[ ! -x $program && -f $packed ]]; then
   xz -dc "$packed" | install -D /dev/stdin "$program.new"

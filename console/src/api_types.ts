@@ -90,7 +90,7 @@ export interface Guess {
   what: string;
   hint: string;
   count: number;
-  /** `drom.strict` has failed these messages. */
+  /** The guess has failed these messages. */
   refused: boolean;
 }
 

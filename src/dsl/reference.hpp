@@ -41,8 +41,8 @@ struct ReferenceFile {
   std::string path;  // below docs/reference
   std::string text;
 };
-// Every generated file of docs/reference: the pages, README.md with the list of them, errors.md,
-// defaults.md and routes.schema.json.
+// Every generated file of docs/reference: the pages, README.md with the list of them, errors.md
+// and routes.schema.json.
 std::vector<ReferenceFile> reference_files(const Registry& registry);
 
 }  // namespace drom

@@ -1,5 +1,7 @@
 #include "expr/guess.hpp"
 
+#include <algorithm>
+
 namespace drom {
 namespace {
 
@@ -38,6 +40,10 @@ static_assert(std::size(kGuessRules) == static_cast<size_t>(Guess::dropped_prope
 }  // namespace
 
 std::span<const GuessRule> guess_rules() { return kGuessRules; }
+
+bool is_guess_code(std::string_view type) {
+  return std::ranges::count(kGuessRules, type, &GuessRule::code) > 0;
+}
 
 // Guesses::judge takes it apart.
 std::string code_of(const Hazard& hazard) {

@@ -68,6 +68,9 @@ inline const GuessRule& rule_of(Guess guess) { return guess_rules()[static_cast<
 // engine makes an error of each such warning that `suppressWarnings` does not name.
 std::string code_of(const Hazard& hazard);
 
+// True for the type of the error by which a guess fails its message.
+bool is_guess_code(std::string_view type);
+
 class GuessSink {
  public:
   virtual ~GuessSink() = default;

@@ -67,25 +67,10 @@ class Body final : public Node {
   Result<Operand> evaluate(Frame& frame) const override { return Operand::borrow(&frame.body); }
 };
 
-bool is_set_later(const Exchange& exchange, std::string_view variable) {
-  const Value* const later = exchange.properties.find(kLaterVariables);
-  return later && later->is_object() && later->as_object()->find(variable) &&
-         !exchange.variables.find(variable);
-}
-
-[[gnu::cold]] Result<void> report_later(Frame& frame, const std::string& name) {
-  return frame.guessed(
-      {Guess::missing_part, "later-variable"},
-      "the variable '" + name + "' is not set here, since this call gets the message of its action",
-      "read ${exchangeProperty.SagaVariables[" + name + "]}");
-}
-
 class Named final : public Node {
  public:
   Named(NamedPlace place, std::string name) : place_(place), name_(std::move(name)) {}
   Result<Operand> evaluate(Frame& frame) const override {
-    if (place_ == NamedPlace::variable && is_set_later(frame.exchange, name_))
-      if (Result<void> kept = report_later(frame, name_); !kept) return kept.error();
     if (!can_have_several(frame, place_)) return read_plain_name(frame, place_, name_);
     return single_value(frame, read_plain_name(frame, place_, name_));
   }
@@ -152,9 +137,6 @@ class DottedName final : public Node {
                  ? single_value(frame, std::move(found))
                  : follow(frame, std::move(found), path_, used);
     }
-    for (const std::string& name : names_)
-      if (place_ == NamedPlace::variable && is_set_later(frame.exchange, name))
-        if (Result<void> kept = report_later(frame, name); !kept) return kept.error();
     return Operand(Value());
   }
   bool reads_body() const override { return expr::reads_body(path_); }

@@ -15,9 +15,6 @@ struct SharedVariables {
   mutable size_t bytes = 0;
 };
 
-// A property with the variables that were set after the message of this exchange was stored.
-inline constexpr std::string_view kLaterVariables = "SagaVariables";
-
 bool is_shared_variable(std::string_view name);
 
 // Null if the variable is not set. The default of `global:x` is the property camel.variable.x.

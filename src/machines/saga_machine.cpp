@@ -201,6 +201,7 @@ void Machine::action_failed(size_t step, const Failure& failure, uint64_t dice) 
   // A compensation is safer than trust in the target's keys, where there can be one.
   const bool settled = rule.forward_only && failure.settled;
   entry.doubt = !rule.local && !settled && (entry.doubt || !failure.no_effect);
+  if (forward() && failure.parks) return give_up(due);
   const bool unsettled = rule.forward_only && !rule.local && (failure.temporary || entry.doubt);
   if (forward() && rule.kind == Kind::step && (s_.past_return || unsettled))
     return spent(entry, failure) ? give_up(due) : pause(due, failure, dice);
@@ -213,8 +214,8 @@ void Machine::action_failed(size_t step, const Failure& failure, uint64_t dice) 
   turn(s_.status, *s_.open.begin() + 1);
 }
 
-void Machine::undecidable(size_t step) {
-  if (!can_cancel()) return give_up({Call::action, step});
+void Machine::undecidable(size_t step, bool parks) {
+  if (parks || !can_cancel()) return give_up({Call::action, step});
   edit(step).mark = Mark::refused;
   turn_back(step);
 }

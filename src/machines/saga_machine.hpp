@@ -21,6 +21,7 @@ struct Failure {
   bool counts = true;      // false: a breaker has refused the call, or the target is down
   bool no_effect = false;  // of this attempt, for certain
   bool settled = false;    // the target has refused the key, and so all attempts
+  bool parks = false;      // it is no reason to compensate, so an operator decides
   std::optional<milliseconds> retry_after = {};
   // Of a call that must succeed, by Site::judge():
   bool spared = false;  // it is repeated even if this was its last attempt
@@ -87,7 +88,7 @@ class Machine {
   bool interrupt();
   void arm(size_t step, std::optional<milliseconds> timeout);
   void rejected(size_t step);
-  void undecidable(size_t step);
+  void undecidable(size_t step, bool parks = false);  // as in Failure
   // The runner has stopped or lost its database, perhaps in the calls that are due.
   void interrupted();
   // The runner has died, perhaps of these calls. Returns the worst verdict; with `set_aside` a call

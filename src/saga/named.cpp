@@ -5,6 +5,7 @@
 #include "durable/stored_message.hpp"
 #include "expr/time_guess.hpp"
 #include "saga/plan/plan.hpp"
+#include "saga/run/correlation.hpp"
 #include "saga/run/run.hpp"
 #include "saga/run/signals.hpp"
 #include "spi/attachments/required_call.hpp"
@@ -37,23 +38,25 @@ class NamedSaga final : public AsyncProcessor {
   }
 
  private:
-  Result<std::shared_ptr<Run>> first_run(const Exchange& exchange, const Scope& scope) const {
+  Result<std::string> written_correlation(const Exchange& exchange, const Scope& scope) const {
     if (!independent_ && attached<Saga>(exchange))
       return saga_error("the named saga '" + name_ + "' cannot join another saga",
                         "give it propagation REQUIRES_NEW");
-    const Result<Value> correlation = correlation_->evaluate(exchange, scope.eval());
-    if (!correlation) return correlation.error();
+    const Result<Value> value = correlation_->evaluate(exchange, scope.eval());
+    if (!value) return value.error();
+    return checked_correlation(exchange, value->to_text(), "correlation of the saga");
+  }
+
+  Result<std::shared_ptr<Run>> first_run(const std::string& correlation, const Exchange& exchange,
+                                         const Scope& scope) const {
     Record out;
-    out.address = {node_.options.service, name_, correlation->to_text()};
-    std::string& key = out.address.correlation;
-    if (!key.empty()) key = tenant_key(exchange, std::move(key));
-    const Result<void> fits = check_key(key, "correlation of the saga");
-    if (!fits) return fits.error();
+    out.address = {node_.options.service, name_, correlation};
     const Result<Object> options = evaluate(options_, exchange, scope);
     const Result<Value> stored = options ? store_options(*options) : options.error();
     if (!stored) return stored.error();
     Exchange first = exchange.copy();
     set_saga(first, nullptr);
+    Messages::mark_release(first);
     node_.targets.pass_ids(first, scope, *plan_.definition);
     Result<std::string> input = durable::store_message(first);
     if (!input) return input.error();
@@ -78,10 +81,13 @@ class NamedSaga final : public AsyncProcessor {
   }
 
   async<Result<void>> start(Exchange& exchange, Scope& scope) {
-    const Result<std::shared_ptr<Run>> first = first_run(exchange, scope);
+    Result<std::string> key = written_correlation(exchange, scope);
+    if (key && tenant_of(exchange)) key = co_await own_correlation(node_, name_, *key, exchange);
+    if (!key) co_return key.error();
+    const std::string& correlation = *key;
+    const Result<std::shared_ptr<Run>> first = first_run(correlation, exchange, scope);
     if (!first) co_return first.error();
     Run& run = **first;
-    const std::string correlation = run.record.address.correlation;
     const Result<bool> fresh = co_await node_.store.save(run.record, exchange.unit);
     if (!fresh) co_return fresh.error();
     if (!*fresh) {

@@ -6,6 +6,9 @@
 
 namespace drom {
 
+// A property of a send on its way into the table: the name of its target.
+inline constexpr const char* kKeptTarget = "dromTarget";
+
 // Rewrites the body so that restore_body() returns it with all its kinds.
 void preserve_body(Message& message);
 // Can be repeated, and ignores other messages. Errors: data.

@@ -44,7 +44,13 @@ std::vector<OptionSpec> PassedHeaders::options() {
 
 PassedHeaders::PassedHeaders(const Config& config, bool is_proxy)
     : forwarded_(Names::read(config, "forwardHeaders", is_proxy)),
-      returned_(Names::read(config, "returnHeaders", is_proxy)) {}
+      returned_(Names::read(config, "returnHeaders", is_proxy)),
+      names_forwarded_(config.given("forwardHeaders")) {}
+
+const PassedHeaders& PassedHeaders::for_request(const Headers& headers) const {
+  static const PassedHeaders kAll;
+  return !names_forwarded_ && headers.find(kForwardsAll) ? kAll : *this;
+}
 
 PassedHeaders::Names PassedHeaders::Names::read(const Config& config, const char* option,
                                                 bool is_proxy) {

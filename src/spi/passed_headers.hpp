@@ -12,9 +12,15 @@ class PassedHeaders {
   // The options forwardHeaders and returnHeaders of a target.
   static std::vector<OptionSpec> options();
 
+  // A header of a message that was stored when all headers were forwarded by default.
+  static constexpr std::string_view kForwardsAll = "drom.forwardsAll";
+
   PassedHeaders() = default;  // all pass
   // For a proxy, all pass unless the option is written.
   PassedHeaders(const Config& config, bool is_proxy);
+
+  // The rules for the request of a message with these headers.
+  const PassedHeaders& for_request(const Headers& headers) const;
 
   enum class Forward : uint8_t {
     no,
@@ -49,6 +55,7 @@ class PassedHeaders {
   void take_chosen(Headers& headers, std::string_view name, Value value) const;
 
   Names forwarded_, returned_;
+  bool names_forwarded_ = false;  // the option is written
 };
 
 }  // namespace drom

@@ -15,6 +15,12 @@ async<StoredKeys::Names> StoredKeys::consumers_of(std::string /*source*/,
   co_return Names();
 }
 
+async<Result<std::optional<WallTime>>> StoredKeys::stored_at(std::string /*consumer*/,
+                                                             std::string /*key*/,
+                                                             Exchange& /*exchange*/) {
+  co_return std::optional<WallTime>();
+}
+
 async<Result<std::vector<bool>>> StoredKeys::find(IdempotentRepository& self,
                                                   const Names& consumers, const Names& keys,
                                                   Exchange& /*exchange*/) {

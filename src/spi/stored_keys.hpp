@@ -29,6 +29,9 @@ class StoredKeys {
   // For each key, whether one of `consumers` has it. `exchange` can be in a transaction.
   virtual async<Result<std::vector<bool>>> find(IdempotentRepository& self, const Names& consumers,
                                                 const Names& keys, Exchange& exchange);
+  // When a key that find() has found was stored; nullopt if that is not known.
+  virtual async<Result<std::optional<WallTime>>> stored_at(std::string consumer, std::string key,
+                                                           Exchange& exchange);
 };
 
 }  // namespace drom

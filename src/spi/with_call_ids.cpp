@@ -3,6 +3,7 @@
 #include <algorithm>
 #include "generated/header_names.hpp"
 #include "spi/forwarding.hpp"
+#include "spi/kept_form.hpp"
 #include "spi/only_send.hpp"
 #include "spi/sent_type.hpp"
 
@@ -43,6 +44,8 @@ class WithCallIds final : public ForwardingProducer, public Receiver, public Che
 
  private:
   bool has_type(const Exchange& exchange) const {
+    // The target of a kept send has judged its body, which can have another form in the table.
+    if (stores_ && exchange.properties.find(kKeptTarget)) return false;
     if (typed_ != TypeOf::items) return typed_ == TypeOf::body;
     const List* const items = exchange.message.body.as_list();
     return !items || (!items->empty() && (items->front().is_object() || items->front().is_list()));

@@ -6,7 +6,6 @@
 #include <filesystem>
 
 #include "app/property_files.hpp"
-#include "config/guesses.hpp"
 #include "config/secrets.hpp"
 #include "net/http/client/status_error.hpp"
 #include "outbox/relay/fail_once.hpp"

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "config/guesses.hpp"
+#include "config/option_value.hpp"
 #include "drom/app.hpp"
 #include "drom/base/json.hpp"
 #include "drom/connectors/mock.hpp"
@@ -74,6 +75,8 @@ class TestRun {
       for (const YamlNode& step : steps->items) perform(step);
     if (test_.find("failOnce")) await_duplicate();
     expect();
+    if (const YamlNode* const expected = test_.find("expect"); !expected || !expected->find("log"))
+      check_warnings({});
     mocks_->judge(result_.problems, result_.notes);
     log_->show_info(false);
     story_.tell("ends");
@@ -171,6 +174,23 @@ class TestRun {
     const Exchange reply = to ? app_->engine().send_now(to->text, std::move(exchange))
                               : app_->engine().run_route_now(route->text, std::move(exchange));
     check_reply(reply, expected);
+    check_warnings(expected ? texts(expected->find("warning")) : std::vector<std::string>());
+  }
+
+  // Of the guesses since the last call. The log has each only once, so their counts tell.
+  void check_warnings(const std::vector<std::string>& expected) {
+    std::string found;
+    for (const Guesses::Occurrence& one : Guesses::of(app_->engine().context().env()).occurred()) {
+      const std::string text = one.render();
+      if (!one.refused && std::exchange(warned_[one.route + text], one.count) != one.count)
+        found += text;
+    }
+    for (const std::string& text : expected)
+      if (!found.contains(text))
+        problem("expected a warning with '" + text + "', got " + (found.empty() ? "none" : found));
+    const YamlNode* const fails = file_.root().find("failOnWarning");
+    if (expected.empty() && !found.empty() && fails && parse_boolean(fails->text).value_or(true))
+      problem("unexpected " + found);
   }
 
   void check_reply(const Exchange& reply, const YamlNode* expected) {
@@ -277,6 +297,7 @@ class TestRun {
   Diagnostics& problems_;
   RouteTestResult& result_;
   const TestSetting& setting_;
+  std::map<std::string, uint64_t> warned_;  // by route and text
   TestFolder folder_;
   std::shared_ptr<text_test::KeptLog> log_ = std::make_shared<text_test::KeptLog>();
   text_test::Story story_;

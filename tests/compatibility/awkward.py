@@ -9,12 +9,10 @@ import gzip
 import route_parts as parts
 from generated import JSON, KINDS, RELAYS, body, handled
 from observations import files_in
-from rig import TIMEOUT_S
 from route_parts import route
 
 ROUTES, LIKE = {}, {}
 ORDER = '{"item": "tea", "ship": {"by": "air"}}'
-OVERLAPS = {"0.4.0"}  # the releases that are known to run the statements of events without a key at the same time
 
 
 def awkward(name, like=lambda _case: False, **arguments):
@@ -168,7 +166,7 @@ def events_without_a_key(run):
     """The first statement waits until another has overtaken it. Where none is expected to, it soon gives up, and the order holds."""
     run.use("postgres")
     source = parts.Outbox(run)
-    rounds = 50 * (TIMEOUT_S if run.program.version in OVERLAPS else 1) // 2
+    rounds = 25
     run.db.run(f"""CREATE TABLE levels (tank text PRIMARY KEY, litres int);
         CREATE FUNCTION slowly(litres int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN
           FOR round IN 1..{rounds} LOOP

@@ -1,6 +1,5 @@
 """New equals old: what ran on the last release gives the same result. Arguments: the program `drom`, and the classes to run.
 
-DROM_OLD_RELEASE and DROM_NEW_RELEASE compare another pair, such as 0.3.0 and 0.4.0; corrected.txt then excuses nothing.
 DROM_SEED and DROM_ROUTES choose the generated routes. DROM_ONLY selects one route: its name, its file, or a generated case."""
 import collections
 import functools
@@ -26,28 +25,22 @@ from observations import described, differences, normalised
 from rig import TIMEOUT_S
 
 PROGRAM = ""
-OLD, NEW = os.environ.get("DROM_OLD_RELEASE", releases.LAST), os.environ.get("DROM_NEW_RELEASE")
+OLD = releases.LAST
 ONLY = os.environ.get("DROM_ONLY")
-CORRECTIONS = Corrections(OLD, FILE.read_text() if (OLD, NEW) == (releases.LAST, None) else "")
+CORRECTIONS = Corrections(OLD, FILE.read_text())
 PASSED_MIN = {"examples": 20, "recipes": 50, "templates": 20, "with replies": 50, "with sends": 80, "with rows": 50}
 SHRUNK_MAX = 3  # further cases that differ are printed as they are
 
 
 @functools.cache
-def released(version):
+def released(settings=releases.AS_IN_ITS_MANUAL):
     folder = tempfile.TemporaryDirectory()
     unittest.addModuleCleanup(folder.cleanup)
-    return Program(version, releases.released_program(version, folder.name))
-
-
-def release_before(version):
-    versions = list(releases.COMMITS)
-    return released(versions[versions.index(version) - 1])
+    return Program(OLD, releases.released_program(folder.name, settings))
 
 
 def how_to_repeat(only, test):
-    pair = [f"{name}={os.environ[name]}" for name in ("DROM_OLD_RELEASE", "DROM_NEW_RELEASE") if name in os.environ]
-    return " ".join(["To repeat it:", *pair, "DROM_ONLY=" + shlex.quote(only), "DROM_SERVERS=postgres PYTHONPATH=tests/system",
+    return " ".join(["To repeat it:", "DROM_ONLY=" + shlex.quote(only), "DROM_SERVERS=postgres PYTHONPATH=tests/system",
                      "tests/support/with_servers.sh python3 -B tests/compatibility/new_equals_old_test.py", PROGRAM, f"Quick.{test}"])
 
 
@@ -76,7 +69,7 @@ class Comparison:
     seed = routes = text_files = None
 
     def setUp(self):
-        self.old, self.new = released(OLD), released(NEW) if NEW else Program("new", PROGRAM)
+        self.old, self.new = released(), Program("new", PROGRAM)
         self.seed, self.routes = int(os.environ.get("DROM_SEED", self.seed)), int(os.environ.get("DROM_ROUTES", self.routes))
 
     def assert_no_problems(self, route, problems):
@@ -86,7 +79,7 @@ class Comparison:
 
     def test_what_the_release_has_shipped(self):
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        files = shipped.write_all(OLD, self.old.path, root)
+        files = shipped.write_all(self.old.path, root)
         projects = sorted({file.parent for file in files if file.parts[0] in ("examples", "templates")})
         self.assertEqual(CORRECTIONS.of_no_route([*files, *projects, *awkward.ROUTES]), [], "these lines of corrected.txt excuse nothing")
         for project in projects:
@@ -96,7 +89,7 @@ class Comparison:
         for file in self.chosen(files):
             passed += self.compare_text_tests(root, file)
         print(f"{len(projects)} projects; text tests: {dict(passed)}", file=sys.stderr)
-        if not ONLY and OLD == releases.LAST:
+        if not ONLY:
             for kind, least in PASSED_MIN.items():
                 self.assertGreaterEqual(passed[kind], least, f"too few text tests have passed with the old program: {kind}")
 
@@ -108,29 +101,25 @@ class Comparison:
         return [file for file in files if file in drawn or file not in optional]
 
     def compare_validation(self, root, project):
-        """Unlike a text test, this reads application.properties, and with it the project's strict mode."""
+        """Unlike a text test, this reads application.properties."""
         def observe(program):
             ended = subprocess.run([program.path, "validate", "."], cwd=root / project, capture_output=True, timeout=TIMEOUT_S, check=False)
             return {"exit code of validate": ended.returncode}
 
-        self.assert_no_problems(str(project), CORRECTIONS.problems(project, observe(self.old), observe(self.new),
-                                                                   lambda: observe(release_before(OLD))))
+        self.assert_no_problems(str(project), CORRECTIONS.problems(project, observe(self.old), observe(self.new)))
 
     def compare_text_tests(self, root, file):
         """Returns how many of its tests have passed with the old program, by their kinds."""
         old, new = (text_runs.run_text_tests(program.path, root, file) for program in (self.old, self.new))
-        problems = CORRECTIONS.problems(file, *text_runs.comparable(old, new), lambda: text_runs.by_name(
-            text_runs.run_text_tests(release_before(OLD).path, root, file)))
+        problems = CORRECTIONS.problems(file, *text_runs.comparable(old, new))
         self.assert_no_problems(str(file), problems)
         return collections.Counter(kind for seen in old.values() if not seen["problems"]
                                    for kind in {file.parts[0], *(f"with {name.split()[0]}" for name in seen if seen[name])})
 
     def test_awkward_answers(self):
-        earlier = release_before(OLD) if CORRECTIONS.pinned else None
-
         def problems(bench, name):
             observe = functools.partial(bench.observe, scenario=awkward.ROUTES[name])
-            return CORRECTIONS.problems(name, observe(self.old), observe(self.new), lambda: observe(earlier))
+            return CORRECTIONS.problems(name, observe(self.old), observe(self.new))
 
         names = [name for name in awkward.ROUTES if ONLY in (None, name)]
         for name, found in zip(names, on_benches(problems, names), strict=True):
@@ -170,23 +159,19 @@ class Long(Comparison, unittest.TestCase):
 
 
 class KnownBreaks(unittest.TestCase):
-    """The comparison can fail: it finds what 0.4.0 has broken."""
+    """The comparison can fail: it finds what the last release does differently without the settings of its manual."""
 
-    def test_each_is_found(self):
-        known = {"one 401 among successes": "dead letters", "a reused row number": "rows", "a policy that hides no endpoint": "sends",
-                 "a jsonb payload as text": "contains", "each error of a trigger": "55006", "events without a key into a table": "rows",
-                 "a function that refuses one event": "events"}
-        programs = released("0.3.0"), released("0.4.0")
-        found = on_benches(lambda bench, name: differences(*(bench.observe(one, awkward.ROUTES[name]) for one in programs)), known)
-        for (name, observation), differing in zip(known.items(), found, strict=True):
-            with self.subTest(name):
-                self.assertIn(observation, differing)
+    def test_an_awkward_answer_differs(self):
+        programs = released(""), released()
+        [found] = on_benches(lambda bench, name: differences(*(bench.observe(one, awkward.ROUTES[name]) for one in programs)),
+                             ["each status of a partner"])
+        self.assertEqual([reply["status"] for reply in found["reply 201"]], [201, 200])
 
     def test_a_generated_case_is_shrunk(self):
         case = {"database": "postgres", "source": "requests", "target": "table", "payload type": "text", "feed": "backlog", "keys": True,
                 "ordering": "total", "handler": "redeliver", "steps": ["wrap"], "payloads": ["1", "2"],
-                "refusal": {"number": 1, "code": "55006", "times": 3}}
-        simplest, found = shrunk(case, {}, released("0.3.0"), released("0.4.0"))
+                "refusal": {"number": 1, "code": "ZZ001", "times": 3}}
+        simplest, found = shrunk(case, {}, released(""), released())
         self.assertEqual(simplest, case | {"keys": False, "handler": "none", "steps": [], "payloads": ["1"],
                                            "refusal": case["refusal"] | {"times": 1}})
         self.assertEqual([reply["status"] for reply in found["reply 1"]], [422, 503])
@@ -196,28 +181,28 @@ class KnownBreaks(unittest.TestCase):
         (root / "a_test.yaml").write_text("""inline: |
   - from:
       uri: direct:a
-      steps: [setBody: { simple: "${iif(${body} == true,yes,no)}" }, to: "mock:out"]
+      steps: [marshal: { base64: {} }, to: "mock:out"]
 tests:
   - name: t
-    do: [send: { to: "direct:a", body: 1 }]
+    do: [send: { to: "direct:a", body: tea }]
 """)
-        old, new = (text_runs.run_text_tests(released(version).path, root, Path("a_test.yaml")) for version in ("0.3.0", "0.4.0"))
+        old, new = (text_runs.run_text_tests(program.path, root, Path("a_test.yaml")) for program in (released(""), released()))
         self.assertEqual(set(differences(*text_runs.comparable(old, new))), {"t: replies", "t: sends to mock:out"})
 
 
 class Rules(unittest.TestCase):
     def problems(self, lines, new):
-        return [text.split("\n")[0] for text in Corrections("9", lines).problems("r", {"a": 1, "b": 1}, new, lambda: {"a": 2, "b": 2})]
+        return [text.split("\n")[0] for text in Corrections("9", lines).problems("r", {"a": 1, "b": 1}, new)]
 
-    def test_a_line_holds_its_observation_to_the_release_before_or_to_its_value(self):
-        for line, right in ("new equals 9: r: a\twrong", 2), ("new equals 9: r: a\twrong\t[3]", [3]):
-            self.assertEqual(self.problems(line, {"a": right, "b": 1}), [])
-            self.assertEqual(self.problems(line, {"a": 4, "b": 1}), ["new equals 9: r: a"])
-            self.assertEqual(self.problems(line, {"a": right, "b": 2}), ["new equals 9: r: b"])
+    def test_a_line_holds_its_observation_to_its_value(self):
+        line = "new equals 9: r: a\twrong\t[3]"
+        self.assertEqual(self.problems(line, {"a": [3], "b": 1}), [])
+        self.assertEqual(self.problems(line, {"a": 4, "b": 1}), ["new equals 9: r: a"])
+        self.assertEqual(self.problems(line, {"a": [3], "b": 2}), ["new equals 9: r: b"])
 
     def test_a_line_that_excuses_nothing_fails(self):
-        self.assertRegex(self.problems("new equals 9: r: a\twrong", {"a": 1, "b": 1})[0], "excuses nothing")
-        lines = "new equals 8: r: a\twrong\nnew equals 9: gone: a\twrong\nnew equals 9: r: a\twrong\nof the kit\twrong"
+        self.assertRegex(self.problems("new equals 9: r: a\twrong\t2", {"a": 1, "b": 1})[0], "excuses nothing")
+        lines = "new equals 8: r: a\twrong\t2\nnew equals 9: gone: a\twrong\t2\nnew equals 9: r: a\twrong\t2\nof the kit\twrong"
         self.assertEqual(Corrections("9", lines).of_no_route(["r"]), ["new equals 8: r: a", "new equals 9: gone: a"])
 
     def test_types_and_missing_observations_count(self):

@@ -30,9 +30,9 @@ def write_templates(root, program):
         subprocess.run([program, "init", template, root / "templates" / name, *options], capture_output=True, check=True)
 
 
-def write_all(version, program, root):
+def write_all(program, root):
     """Returns the test files, relative to `root`."""
-    released_files(version, root, "examples", "docs", "tests/docs", "tests/routes", ":(glob)src/**/test/**")
+    released_files(root, "examples", "docs", "tests/docs", "tests/routes", ":(glob)src/**/test/**")
     write_recipes(root)
     write_templates(root, program)
     return [path.relative_to(root) for folder in ("examples", "recipes", "templates", "tests/routes", "src")

@@ -26,7 +26,7 @@ PROGRAM = ""
 SEED, ONLY = int(os.environ.get("DROM_SEED", "1")), os.environ.get("DROM_ONLY")
 GROUP, BENCHES = 20, 4  # cases in one process, and processes at once
 SHRUNK_MAX = 3
-SLOW, EXTENDED = (("drom.fastPaths", "false"),), (("drom.extendedBatches", "true"),)
+SLOW = (("drom.fastPaths", "false"),)
 
 
 class Pair(NamedTuple):
@@ -109,11 +109,10 @@ class Comparison(unittest.TestCase):
             self.assertEqual([kind for kind in wanted if not reached[kind]], [])
 
     def on(self, database, **options):
-        """One group in three has the batches of a project without options."""
-        return lambda group: Pair(Way(PROGRAM, EXTENDED if group % 3 < 2 else (), **options), Way(PROGRAM, SLOW), database)
+        return lambda _: Pair(Way(PROGRAM, (), **options), Way(PROGRAM, SLOW), database)
 
     def released(self):
-        return releases.released_program(releases.LAST, self.enterContext(tempfile.TemporaryDirectory()))
+        return releases.released_program(self.enterContext(tempfile.TemporaryDirectory()))
 
 
 def has_kafka():
@@ -131,8 +130,9 @@ class Quick(Comparison):
         cases = [case for case in self.generated(300, kafka=True) if uses_kafka([case])]
         self.require_equal(cases, self.on("sqlite"), ("topic", "rows", "dead"), 0.1)
 
-    def test_it_finds_the_faults_of_release_0_4(self):
-        old = releases.released_program("0.4.0", self.enterContext(tempfile.TemporaryDirectory()))
+    def test_it_finds_a_difference(self):
+        """Without the settings of its manual, the last release treats errors and headers differently."""
+        old = releases.released_program(self.enterContext(tempfile.TemporaryDirectory()), settings="")
         wrong, _ = self.compare(self.generated(160), lambda _: Pair(Way(old), Way(PROGRAM, SLOW)))
         print(f"{len(wrong)} routes differ", flush=True)
         self.assertGreater(len(wrong), 3)
@@ -156,7 +156,7 @@ class Long(Comparison):
 
     def test_last_release(self):
         old = Way(self.released(), one_by_one=True)
-        self.require_equal(self.generated(600), lambda _: Pair(Way(PROGRAM, EXTENDED), old))
+        self.require_equal(self.generated(600), lambda _: Pair(Way(PROGRAM), old))
 
 
 if __name__ == "__main__":

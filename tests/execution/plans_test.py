@@ -64,10 +64,7 @@ class Plans(unittest.TestCase):
             text += f"# {shape}\n"
             sources = collections.defaultdict(list)
             for name, source in SOURCES.items():
-                usual, extended = self.plan(source, steps), self.plan(source, steps, "drom.extendedBatches=true")
-                sources[usual].append(name)
-                if extended != usual:
-                    sources[extended].append(f"{name} (extended)")
+                sources[self.plan(source, steps)].append(name)
             text += "".join(f"{', '.join(names)}: {plan}\n" for plan, names in sources.items())
         if os.environ.get("DROM_GOLDEN_UPDATE"):
             GOLDEN.write_text(text)
@@ -75,7 +72,7 @@ class Plans(unittest.TestCase):
 
     def test_one_property_switches_every_fast_path_off(self):
         for steps in [*SHAPES.values(), [f'transacted: {{ steps: [split: {{ simple: "${{body}}", steps: [{INSERT}] }}] }}']]:
-            plan = self.plan(SOURCES["kafka"], steps, "drom.fastPaths=false", "drom.extendedBatches=true")
+            plan = self.plan(SOURCES["kafka"], steps, "drom.fastPaths=false")
             self.assertRegex(plan, "^one after another\n  not faster because drom.fastPaths is false")
             self.assertNotIn("share", plan)
 

@@ -256,18 +256,15 @@ EXACT_WAYS = {
     "a group": [grouped()],
     "a stored group": [grouped(aggregationRepository="groups")],
     "a durable queue": [{"to": "seda:stored?durable=true&dataSource=#store"}],
-    "jq with keepTypes": [set_body("jq", "{v: [.v][0]}", keepTypes=True), ON],
-    "libjq with keepTypes": [set_body("jq", f'("" | {IN_LIBJQ}) as $_ | {{v: [.v][0]}}', keepTypes=True), ON],
-    "jq's variableValue": [KEEP, set_body("jq", '{v: variableValue("kept")}', keepTypes=True), ON],
-    "libjq's variableValue": [KEEP, set_body("jq", f'"" | {IN_LIBJQ} | {{v: variableValue("kept")}}', keepTypes=True), ON],
-    "lua with keepTypes": [set_body("lua", "body.v", keepTypes=True), rebuilt("${body}"), ON],
-    "lua's child with keepTypes": [KEEP, set_body("lua", f"{IN_CHILD} return variables.kept", keepTypes=True), rebuilt("${body}"), ON],
+    "jq": [set_body("jq", "{v: [.v][0]}"), ON],
+    "libjq": [set_body("jq", f'("" | {IN_LIBJQ}) as $_ | {{v: [.v][0]}}'), ON],
+    "jq's variableValue": [KEEP, set_body("jq", '{v: variableValue("kept")}'), ON],
+    "libjq's variableValue": [KEEP, set_body("jq", f'"" | {IN_LIBJQ} | {{v: variableValue("kept")}}'), ON],
+    "lua": [set_body("lua", "body.v"), rebuilt("${body}"), ON],
+    "lua's child": [KEEP, set_body("lua", f"{IN_CHILD} return variables.kept"), rebuilt("${body}"), ON],
     "lua that leaves it alone": [{"script": {"lua": "body.w = 1 body.w = nil"}}, ON],
 }
-# These make texts of what JSON or the language does not have.
+# It makes texts of what JSON does not have.
 OTHER_WAYS = {
     "a claim store": [{"claimCheck": {"operation": operation, "store": "claims"}} for operation in ("Set", "Get")] + [ON],
-    "jq": [set_body("jq", "{v}"), ON],
-    "libjq": [set_body("jq", f'("" | {IN_LIBJQ}) as $_ | {{v}}'), ON],
-    "lua": [set_body("lua", "body.v"), rebuilt("${body}"), ON],
-}
+    }

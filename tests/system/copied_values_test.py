@@ -1,6 +1,6 @@
 """The law for values: what a route only copies arrives equal, is refused, or is reported as a guess. Argument: the program `drom`.
 
-Generated values go from each source along each way to each kind of target, in a strict project, and another client reads them there.
+Generated values go from each source along each way to each kind of target,  and another client reads them there.
 DROM_SEED chooses other values, DROM_TRIPS the number of random combinations, and DROM_WRITE=1 writes the tables of the reference anew."""
 import base64
 import contextlib
@@ -17,7 +17,7 @@ from typing import NamedTuple
 
 from copied_values import EXACT_WAYS, ON, OTHER_WAYS, Csv, Json, Mariadb, Postgres, Sample, Sqlite, Xml, is_equal, samples, set_body
 from durable_nodes import Cluster, available
-from service import Service
+from service import Service, free_port
 
 SEED = int(os.environ.get("DROM_SEED", "1"))
 RANDOM_TRIPS = int(os.environ.get("DROM_TRIPS", "500"))
@@ -114,12 +114,20 @@ class CopiedValues(unittest.TestCase):
         items = [{"beans": [{"name": name, "type": "drom." + kind, "properties": options} for name, kind, options in beans]}]
         file = sqlite.folder / "routes.yaml"
         file.write_text(json.dumps(items + routes_for(self.databases, self.formats)))
-        options = ["-Ddrom.strict=0.5", "-Ddrom.refuseUncertain=true", "-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}"]
+        self.management = free_port()
+        options = ["-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}", "--management-port", self.management]
         self.service = Service([PROGRAM, "run", file, *options], str(sqlite.folder))
         self.addCleanup(self.service.kill)
 
     def verdicts(self, trips):
-        link = self.enterContext(contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.service.port, timeout=60)))
+        link, metrics = (self.enterContext(contextlib.closing(http.client.HTTPConnection("127.0.0.1", int(port), timeout=60)))
+                         for port in (self.service.port, self.management))
+        log, text, guesses = self.enterContext(open(self.service.log_path, errors="replace")), [""], [0]
+
+        def has_ended(number):
+            text[0] = text[0][-100_000:] + log.read()
+            return f"outcome {number} " in text[0]
+
         for number, trip in enumerate(trips):
             kind = trip.sample.kind
             source, target = (one.title + (f"-{name}" if one in self.databases else "")
@@ -128,6 +136,9 @@ class CopiedValues(unittest.TestCase):
             body = trip.source.body(trip.sample) if source == "JSON" else "{}"
             link.request("POST", f"/copy?{query}&source={source}&target={target}", body, {"Content-Type": "application/json"})
             link.getresponse().read()
+            self.service.while_running(lambda number=number: has_ended(number), "the outcome of a trip", 0.001)
+            metrics.request("GET", "/metrics")  # the log has each guess only once
+            guesses.append(sum(map(int, re.findall(rb"^drom_guesses_total\S* (\d+)$", metrics.getresponse().read(), re.M))))
 
         def outcomes():
             found = re.findall(r"^outcome (\d+) (\w+) (\S*)\n", self.service.log(), re.M)
@@ -137,9 +148,10 @@ class CopiedValues(unittest.TestCase):
         stored = {number: value for one in self.databases for number, value in one.arrived().items()}
         for number, trip in enumerate(trips):
             word, data = ended[number]
-            if word == "failed":
-                code = re.search(rb"E08\d\d", data)
-                yield "reported" if code else "refused", data
+            if guesses[number + 1] > guesses[number]:
+                yield "reported", data
+            elif word == "failed":
+                yield "refused", data
             else:
                 found = stored[number] if trip.target in self.databases else trip.target.read(trip.sample, data)
                 yield EQUAL if is_equal(trip.sample, found) else CHANGED, found

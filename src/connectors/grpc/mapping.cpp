@@ -171,8 +171,9 @@ bool is_metadata_text(std::string_view value) {
 
 Metadata request_metadata(const Headers& headers, const PassedHeaders& passed, Log& log) {
   Metadata out;
+  const PassedHeaders& own = passed.for_request(headers);
   for (const Headers::Entry& header : headers)
-    if (http::goes_into_request(header, {}, passed)) add_metadata(header, out, log);
+    if (http::goes_into_request(header, {}, own)) add_metadata(header, out, log);
   return out;
 }
 

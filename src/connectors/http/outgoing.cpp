@@ -300,12 +300,13 @@ WireRequest write_request(const ProducerOptions& options, const Outgoing& out,
   passage.bridged = options.bridge;
   passage.forwarded = options.forward_credentials;
   passage.credentials = out.credentials;
+  const PassedHeaders& passed = options.passed.for_request(message.headers);
   for (const Headers::Entry& entry : message.headers) {
     const std::string& name = entry.first;
     const bool traces = out.traced && (iequals(name, kTraceparent) || iequals(name, kTracestate));
     if (options.skip_request_headers && !traces) continue;
     if (is_local_header(entry) || is_transport_header(name) || iequals(name, "Accept-Encoding") ||
-        !goes_into_request(entry, passage, options.passed))
+        !goes_into_request(entry, passage, passed))
       continue;
     if (!authorization.empty() && iequals(name, "Authorization")) continue;
     if (is_content_header(name) &&

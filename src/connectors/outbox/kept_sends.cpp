@@ -4,11 +4,13 @@
 #include "drom/spi/endpoint.hpp"
 #include "drom/spi/route_spec.hpp"
 #include "outbox/operate/stores.hpp"
+#include "outbox/table/message.hpp"
 #include "outbox/table/sql.hpp"
 #include "spi/call_id.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/kept_form.hpp"
 #include "spi/load/send_targets.hpp"
+#include "spi/passed_headers.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/observed_producer.hpp"
 #include "spi/trace/places.hpp"
@@ -16,8 +18,6 @@
 
 namespace drom {
 namespace {
-
-constexpr const char* kTargetProperty = "dromTarget";
 
 class OutboxSends final : public SendStore {
  public:
@@ -34,7 +34,7 @@ class OutboxSends final : public SendStore {
       if (exchange.key.empty()) lend_key(exchange, send.target);
       Result<void> kept = keep_local_headers(exchange, targets_.expressions(send.target));
       if (!kept) co_return kept;
-      exchange.properties.set(kTargetProperty, std::move(send.target));
+      exchange.properties.set(kKeptTarget, std::move(send.target));
       batch.push_back(std::move(exchange));
     }
     Scope scope = scope_;
@@ -64,7 +64,8 @@ void keep_sends(const std::string& data_source, const std::string& outbox, const
   const std::vector<OptionText> source{option_text("dataSource", "#" + data_source, where)};
   std::vector<OptionText> target = source;
   target.push_back(
-      option_text("type", std::string("${exchangeProperty.") + kTargetProperty + "}", where));
+      option_text("type", std::string("${exchangeProperty.") + kKeptTarget + "}", where));
+  target.push_back(option_text("keepEnvelope", "true", where));
   Producer* const producer = context.producer(uri, target, where);
   if (!producer) return;
   if (const Result<std::string> table = outbox::default_table(outbox))
@@ -111,6 +112,9 @@ class SendCaptured final : public AsyncProcessor {
       co_return;
     }
     exchange.message.headers.erase(kTypeHeader);  // ours, not the receiver's
+    // Every kept send has an envelope, unless its release has forwarded the caller's headers.
+    if (exchange.message.headers.find(outbox::kWithoutEnvelope))
+      exchange.message.headers.set(PassedHeaders::kForwardsAll, true);
     Result<void> restored = restore_local_headers(exchange);
     if (restored) restored = restore_body(exchange.message);
     if (!restored) co_return exchange.fail(std::move(restored.error()));

@@ -86,6 +86,8 @@ class OutboxEndpoint final : public Endpoint,
       place_relay();
       TenantSources& sources = TenantSources::of(context_);
       sources.routes.emplace(context_.route_id(), options_.tenants.own_keys);
+      if (options_.tenants.own_keys)
+        sources.places.emplace_back(std::bind_front(&outbox::Tenants::places, tenants_));
       if (options_.tenants.own_sql) sources.data_sources.insert(services_.database.name());
       outbox::add_tenant_store(context_, services_, options_, std::string(context_.route_id()));
       return outbox::failing_once(outbox::make_consumer(services_, options_), uri(), context_);

@@ -30,8 +30,8 @@ bool has_text_date(const login::Token& token) {
 
 class JwtLogin final : public Login {
  public:
-  JwtLogin(Traits traits, JwtOptions options, Clock& clock, Log& log)
-      : Login(std::move(traits)), options_(std::move(options)), clock_(clock), log_(log) {}
+  JwtLogin(Traits traits, JwtOptions options, Clock& clock)
+      : Login(std::move(traits)), options_(std::move(options)), clock_(clock) {}
 
   // The signature comes last, so a token that no key could make valid causes no fetch.
   LoginVerdict check(const Request& request, bool may_wait) override {
@@ -65,7 +65,6 @@ class JwtLogin final : public Login {
  private:
   JwtOptions options_;
   Clock& clock_;
-  Log& log_;
 };
 
 ConfigSpec jwt_spec() {
@@ -252,7 +251,7 @@ Result<void> make_jwt(const std::string& name, const Config& config, BuildContex
   context.registry().bind<Login>(
       name,
       std::make_shared<JwtLogin>(Login::Traits{name, *header, "Bearer", config.flag("keepHeader")},
-                                 std::move(options), context.clock(), context.log()));
+                                 std::move(options), context.clock()));
   return {};
 }
 

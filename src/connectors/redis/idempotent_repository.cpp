@@ -103,6 +103,18 @@ class Repository final : public IdempotentRepository,
     co_return out;
   }
 
+  // Only the time that a key has left tells its age.
+  async<Result<std::optional<WallTime>>> stored_at(std::string consumer, std::string id,
+                                                   Exchange&) override {
+    const std::string key = key_of(consumer, id);
+    const Result<Reply> left = co_await client_->command(key, "PTTL", key);
+    if (!left) co_return left.error();
+    std::optional<WallTime> out;
+    if (expiry_s_ > 0 && left->integer > 0)
+      out = shard_.clock.wall() - std::chrono::seconds(expiry_s_) + milliseconds(left->integer);
+    co_return out;
+  }
+
   async<Result<Names>> aliases() override {
     const std::string key = key_of("drom.aliases", "");
     const Result<Reply> members = co_await client_->command(key, "SMEMBERS", key);

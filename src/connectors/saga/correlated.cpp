@@ -4,9 +4,9 @@
 
 #include "config/identifiers.hpp"
 #include "saga/named.hpp"
+#include "saga/run/correlation.hpp"
 #include "saga/run/node.hpp"
 #include "saga/run/signals.hpp"
-#include "spi/attachments/tenant.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -30,7 +30,14 @@ class CorrelatedProducer final : public Producer {
       const EvalScope eval = scope.eval();
       saga::Signal signal{to_.name, "", to_.event, "", to_.fails_if_late, to_.fails_if_unmatched,
                           &eval};
-      Result<void> done = read(to_.correlation, "correlation", exchange, scope, signal.correlation);
+      const Result<Value> written = to_.correlation->evaluate(exchange, eval);
+      Result<std::string> key = written
+                                    ? saga::checked_correlation(exchange, written->to_text(),
+                                                                "correlation of saga:" + to_.action)
+                                    : written.error();
+      if (key) key = co_await saga::addressed_correlation(*to_.node, to_.name, *key, exchange);
+      if (key) signal.correlation = std::move(*key);
+      Result<void> done = key ? Result<void>() : key.error();
       if (done) done = read(to_.message_id, "messageId", exchange, scope, signal.message_id);
       if (done) done = add_item(exchange, scope, signal.event);
       if (done) done = add_round(exchange, scope, signal);
@@ -48,7 +55,6 @@ class CorrelatedProducer final : public Producer {
     const Result<Value> value = expression->evaluate(exchange, scope.eval());
     if (!value) return value.error();
     out = value->to_text();
-    if (&expression == &to_.correlation && !out.empty()) out = tenant_key(exchange, std::move(out));
     return saga::check_key(out, what + " of saga:" + to_.action);
   }
 

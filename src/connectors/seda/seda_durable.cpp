@@ -9,9 +9,9 @@
 #include "expr/time_guess.hpp"
 #include "machines/group_ledger.hpp"
 #include "model/attachment.hpp"
-#include "spi/attachments/tenant.hpp"
 #include "spi/batch_cut.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/former_key.hpp"
 #include "spi/option_sides.hpp"
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
@@ -70,7 +70,9 @@ class DurableProducer final : public Producer {
       for (const UnitOfWork* const unit = batch[next].unit;
            next < batch.size() && batch[next].unit == unit; ++next) {
         if (!cut.admits(batch[next])) continue;
-        Result<Row> row = ready ? row_of(batch[next], scope) : ready.error();
+        std::optional<FormerKey> former;
+        Result<Row> row = ready ? row_of(batch[next], scope, former) : ready.error();
+        if (row && former) row = co_await with_stored_key(std::move(*row), *former, batch[next]);
         if (!row) {
           cut.fail(batch[next], std::move(row.error()));
           continue;
@@ -106,7 +108,21 @@ class DurableProducer final : public Producer {
     if (done && !s_.cancels) writer_.announce(senders.front()->unit);
   }
 
-  Result<Row> row_of(Exchange& exchange, const Scope& scope) {
+  // A timer of the tenant that waits under its former key keeps that.
+  async<Result<Row>> with_stored_key(Row row, const FormerKey& former, Exchange& sender) {
+    const List params{durable::blob(former.key), s_.queue.name};
+    const Result<sql::Rows> found = co_await sql::execute(
+        sender, database_, "SELECT message FROM drom_timer WHERE timer_key = $1 AND name = $2",
+        params);
+    if (!found) co_return found.error();
+    for (const List& timer : found->rows)
+      if (const Result<Exchange> stored = durable::restore_message(timer[0].raw());
+          stored && former.owns(&*stored))
+        row.timer_key = former.key;
+    co_return row;
+  }
+
+  Result<Row> row_of(Exchange& exchange, const Scope& scope, std::optional<FormerKey>& former) {
     const auto value_of = [&](const ExpressionPtr& option, Value otherwise) {
       return option ? option->evaluate(exchange, scope.eval())
                     : Result<Value>(std::move(otherwise));
@@ -120,7 +136,10 @@ class DurableProducer final : public Producer {
     Row row{.id = ordered_id(now.time_since_epoch() / milliseconds(1), ids_.next()),
             .key = key->to_text(),
             .timer_key = timer_key->to_text()};
-    if (!row.timer_key.empty()) row.timer_key = tenant_key(exchange, std::move(row.timer_key));
+    if (!row.timer_key.empty()) {
+      former = FormerKey::of(exchange, row.timer_key);
+      row.timer_key = tenant_key(exchange, std::move(row.timer_key));
+    }
     if (s_.timer_key && (row.timer_key.empty() || row.timer_key.size() > durable::kKeyBytesMax))
       return Error(
           ErrorKind::data,
@@ -147,7 +166,8 @@ class DurableProducer final : public Producer {
     Result<std::string> message = durable::store_message(exchange);
     std::swap(exchange.key, row.key);
     if (!message) return message.error();
-    if (!row.key.empty()) row.key = tenant_key(exchange, std::move(row.key));
+    // Nothing addresses this key, so it gets the prefix also if it has one, as the rows that wait did.
+    if (!row.key.empty()) row.key.insert(0, tenant_prefix(exchange));
     row.bytes = std::ssize(*message);
     row.message = durable::blob(std::move(*message));
     return row;

@@ -156,7 +156,7 @@ class Aggregate final : public HoldingStep {
       }
       Exchange exchange = open.merged.take(o_.merge);
       exchange.properties.set(kSize, static_cast<int64_t>(size));
-      exchange.properties.set(kKey, plain_key(exchange, key));
+      set_written_key(exchange, key);
       exchange.properties.set(kCompletedBy, name_of(by));
       send({std::move(exchange), std::move(open.claim), std::move(key), size});
     }
@@ -170,7 +170,7 @@ class Aggregate final : public HoldingStep {
   }
 
   void complete_all_of(const Exchange& sender) {
-    for (const std::string& key : keys_with(tenant_key(sender, "")))
+    for (const std::string& key : keys_with(tenant_prefix(sender)))
       machine_.complete(key, CompletedBy::force);
   }
 

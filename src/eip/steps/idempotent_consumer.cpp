@@ -23,7 +23,7 @@
 #include "rt/failpoint.hpp"
 #include "rt/hold.hpp"
 #include "spi/arrival.hpp"
-#include "spi/attachments/tenant.hpp"
+#include "spi/former_key.hpp"
 #include "spi/load/call_sites.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
@@ -76,6 +76,7 @@ class IdempotentConsumer final : public AsyncProcessor {
 
  private:
   using Watch = std::shared_ptr<const LetterWatch>;
+  using FormerKeys = std::vector<std::pair<size_t, FormerKey>>;  // with the position of the message
   struct Content {
     size_t key = 0, digest = 0;
   };
@@ -84,8 +85,9 @@ class IdempotentConsumer final : public AsyncProcessor {
   // The unit of work is atomic, so no key needs to be confirmed or released.
   async<> run_together(Batch& batch, Scope& scope) {
     std::vector<std::string> keys;
+    FormerKeys former;
     for (Exchange& exchange : batch) {
-      Result<std::string> key = key_of(exchange, scope);
+      Result<std::string> key = key_of(exchange, scope, keys.size(), former);
       if (!key) {
         exchange.unit->mark_rollback_only();  // the others have not passed the steps inside
         for (Exchange& other : batch) other.stop();
@@ -94,7 +96,7 @@ class IdempotentConsumer final : public AsyncProcessor {
       }
       keys.push_back(std::move(*key));
     }
-    Result<std::vector<bool>> fresh = co_await claim_all(std::move(keys), batch);
+    Result<std::vector<bool>> fresh = co_await claim_all(std::move(keys), former, batch);
     if (!fresh) {
       for (Exchange& exchange : batch) exchange.fail(fresh.error());
       co_return;
@@ -113,7 +115,8 @@ class IdempotentConsumer final : public AsyncProcessor {
   }
 
   async<> handle(Exchange& exchange, Scope& scope) {
-    const Result<std::string> key = key_of(exchange, scope);
+    FormerKeys former;
+    const Result<std::string> key = key_of(exchange, scope, 0, former);
     if (!key) {
       exchange.fail(key.error());
       co_return;
@@ -122,7 +125,7 @@ class IdempotentConsumer final : public AsyncProcessor {
       exchange.fail(failpoint_error("inbox.before_insert"));
       co_return;
     }
-    const Result<bool> fresh = co_await claim(*key, exchange);
+    const Result<bool> fresh = co_await claim(*key, former, exchange);
     if (!fresh) {
       // It is unknown whether the key is stored. Do not remove it: another delivery can own it.
       exchange.fail(fresh.error());
@@ -231,19 +234,51 @@ class IdempotentConsumer final : public AsyncProcessor {
     }
   }
 
-  Result<std::string> key_of(const Exchange& exchange, const Scope& scope) const {
+  Result<std::string> key_of(const Exchange& exchange, const Scope& scope, size_t position,
+                             FormerKeys& former) const {
     Result<Value> value = options_.key->evaluate(exchange, scope.eval());
     if (!value) return std::move(value.error());
     std::string key = value->to_text();
     if (key.empty())
       return Error(ErrorKind::data, "the message has no key to recognise it by",
                    "the expression of idempotentConsumer gave nothing for it");
+    if (std::optional<FormerKey> one = FormerKey::of(exchange, key))
+      former.emplace_back(position, std::move(*one));
     return tenant_key(exchange, std::move(key));
+  }
+
+  // The positions of the messages that are known by their former keys.
+  async<Result<std::vector<size_t>>> known_among(const FormerKeys& former, Exchange& exchange) {
+    StoredKeys::Names names = consumer_.former, keys;
+    names.push_back(consumer_.name);
+    for (const auto& [position, one] : former) keys.push_back(one.key);
+    const Result<std::vector<bool>> seen =
+        co_await consumer_.stored.find(repository_, names, keys, exchange);
+    if (!seen) co_return seen.error();
+    std::vector<size_t> out;
+    for (size_t i = 0; i < former.size(); ++i) {
+      if (!(*seen)[i]) continue;
+      const auto& [position, one] = former[i];
+      bool owned = one.owns(nullptr);
+      for (size_t name = 0; !owned && name < names.size(); ++name) {
+        const Result<std::optional<WallTime>> at =
+            co_await consumer_.stored.stored_at(names[name], one.key, exchange);
+        if (!at) co_return at.error();
+        owned = one.owns(nullptr, *at);
+      }
+      if (owned) out.push_back(position);
+    }
+    co_return out;
   }
 
   // True when the message is new. Eager: the key is taken before the block, so that a second
   // delivery at the same time is a duplicate already.
-  async<Result<bool>> claim(const std::string& key, Exchange& exchange) {
+  async<Result<bool>> claim(const std::string& key, const FormerKeys& former, Exchange& exchange) {
+    if (!former.empty()) {
+      const Result<std::vector<size_t>> known = co_await known_among(former, exchange);
+      if (!known) co_return known.error();
+      if (!known->empty()) co_return false;
+    }
     if (!consumer_.former.empty() || !options_.eager) {
       StoredKeys::Names names = consumer_.former;
       if (!options_.eager) names.push_back(consumer_.name);
@@ -257,11 +292,17 @@ class IdempotentConsumer final : public AsyncProcessor {
     co_return added;
   }
 
-  async<Result<std::vector<bool>>> claim_all(std::vector<std::string> keys, Batch& batch) {
+  async<Result<std::vector<bool>>> claim_all(std::vector<std::string> keys,
+                                             const FormerKeys& former, Batch& batch) {
     Result<std::vector<bool>> seen = std::vector<bool>(keys.size());
     if (!consumer_.former.empty())
       seen = co_await consumer_.stored.find(repository_, consumer_.former, keys, batch.front());
     if (!seen) co_return seen;
+    if (!former.empty()) {
+      const Result<std::vector<size_t>> known = co_await known_among(former, batch.front());
+      if (!known) co_return known.error();
+      for (const size_t position : *known) (*seen)[position] = true;
+    }
     Result<std::vector<bool>> added =
         co_await repository_.add_all(consumer_.name, std::move(keys), batch);
     for (size_t i = 0; added && i < added->size(); ++i)

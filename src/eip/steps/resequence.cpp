@@ -86,7 +86,7 @@ class Resequence final : public HoldingStep {
     return error;
   }
 
-  Result<void> keep(const Value& key, Exchange& exchange, const Scope& scope) override {
+  Result<void> keep(const Value& key, Exchange& exchange, const Scope&) override {
     const Position position{key, o_.reverse};
     // The message might have waited for room or a commit since key_of().
     if (machine_.rejects(position))

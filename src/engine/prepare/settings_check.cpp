@@ -112,7 +112,7 @@ bool is_listed(std::string_view list, std::string_view name, std::string_view va
 bool is_own_setting(std::string_view name) {
   return std::ranges::any_of(split_list(kOwnSettings), [&](const std::string& row) {
     const size_t star = row.find('*');
-    if (star == kNone) return name == "drom." + row;
+    if (star == std::string::npos) return name == "drom." + row;
     return name.starts_with("drom." + row.substr(0, star)) && name.ends_with(row.substr(star + 1));
   });
 }

@@ -1,4 +1,4 @@
-properties: { drom.strict: "0.4" }
+failOnWarning: true
 inline: |
   - beans: [{ name: db, type: drom.sqlite, properties: { file: "{{test.dir}}/t.db" } }, { name: sagas, type: drom.sqlSagaService }]
   - from: { uri: "direct:day", steps: [setBody: { simple: "${date:header.t:dd.MM.yyyy}" }] }

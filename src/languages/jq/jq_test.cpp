@@ -65,16 +65,14 @@ TEST_F(Jq, KeepsALongNumberThatItReadsFromAText) {
 }
 
 TEST_F(Jq, KeepsTheSpellingOfDecimalsIfAsked) {
-  check(R"({"a":10.10,"b":0.00001})", {{"[.a, .b]", "[10.1,1e-05]"},
-                                       {"[.a, .b]", "[10.10,0.00001]", {{"keepTypes", "true"}}},
-                                       {R"jq([.a, .b] | select("a" | test("(?=a)")))jq",
-                                        "[10.10,0.00001]",
-                                        {{"keepTypes", "true"}}}});
+  check(R"({"a":10.10,"b":0.00001})",
+        {{"[.a, .b]", "[10.1,1e-05]"},
+         {"[.a, .b]", "[10.10,0.00001]"},
+         {R"jq([.a, .b] | select("a" | test("(?=a)")))jq", "[10.10,0.00001]"}});
 }
 
 TEST_F(Jq, GivesNoNumberTheSpellingOfAnother) {
-  check(R"({"n":10,"a":10.00,"b":1.5,"c":1.50})",
-        {{"[.n, .b, pow(2; 1)]", "[10,1.5,2]", {{"keepTypes", "true"}}}});
+  check(R"({"n":10,"a":10.00,"b":1.5,"c":1.50})", {{"[.n, .b, pow(2; 1)]", "[10,1.5,2]"}});
 }
 
 TEST_F(Jq, YieldsNullOneValueOrAList) {

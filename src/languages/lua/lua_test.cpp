@@ -30,15 +30,14 @@ TEST_F(Lua, ReturnsUntouchedDataAsItWas) {
 }
 
 TEST_F(Lua, KeepsTheSpellingOfAMovedDecimalIfAsked) {
-  check(*parse_json(R"({"a":10.10})"),
-        {{"{body.a}", "[10.1]"}, {"{body.a}", "[10.10]", {{"keepTypes", "true"}}}});
+  check(*parse_json(R"({"a":10.10})"), {{"{body.a}", "[10.10]"}});
 }
 
 TEST_F(Lua, GivesNoValueTheTypeOfAnother) {
   Object row = *parse_json(R"({"a":1.50,"b":1.5})")->as_object();
   row.append("raw", Bytes("hi"));
   row.append("name", "hi");
-  check(row, {{"{body.name, body.b}", R"(["hi",1.5])", {{"keepTypes", "true"}}}});
+  check(row, {{"{body.name, body.b}", R"(["hi",1.5])"}});
 }
 
 TEST_F(Lua, FindsEachNameHoweverItIsWritten) {

@@ -129,7 +129,9 @@ Result<bool> restore_headers(const Value& stored, StoredTenant tenant, Exchange&
   if (const Value* const caught = members.find(kCaught)) exchange.caught = restore_error(*caught);
   if (const Value* const own = members.find(kOwnTenant); own && tenant == StoredTenant::attached)
     set_tenant(exchange, restored_tenant(*own));
-  return members.find(kEnvelope) != nullptr;
+  const bool has_envelope = members.find(kEnvelope) != nullptr;
+  if (!has_envelope && members.find(kReceived)) headers.set(kWithoutEnvelope, true);
+  return has_envelope;
 }
 
 // True for what append_latest() has put before the values of a name.

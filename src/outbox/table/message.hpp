@@ -17,6 +17,9 @@ struct OwnTenant;
 
 namespace drom::outbox {
 
+// A header of a message whose row has headers of an HTTP caller, but no envelope.
+inline constexpr std::string_view kWithoutEnvelope = "drom.withoutEnvelope";
+
 // Selects the headers to store: names, `prefix*`, or `*` for all that can be forwarded.
 class HeaderFilter {
  public:

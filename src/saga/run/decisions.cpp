@@ -145,7 +145,8 @@ Result<void> decide_pending(Node& node, Record& record, Messages& messages) {
     if (!output) {
       record.step_errors[*step] = output.error().message();
       record.error = record.name(*step) + ": " + output.error().message();
-      record.machine(node.options.policy).undecidable(*step);
+      record.machine(node.options.policy)
+          .undecidable(*step, messages.is_new_refusal(output.error()));
       node.shard.log.warn(record.address.name,
                           "saga " + record.title() + " has failed at " + record.error);
     }

@@ -3,7 +3,7 @@
 #include "config/secrets.hpp"
 #include "durable/stored_message.hpp"
 #include "durable/tables.hpp"
-#include "expr/variables.hpp"
+#include "expr/guess.hpp"
 #include "spi/saga_service.hpp"
 
 namespace drom::saga {
@@ -17,7 +17,15 @@ constexpr std::string_view kOwnResult =
 constexpr std::string_view kOwnVariables = "drom.sagaVariables";  // that an entry in a fork has set
 constexpr std::string_view kShared = "drom.sagaShared";  // names of values that the split has
 
+constexpr std::string_view kRelease = "drom.release";  // that has begun the saga
+
 constexpr size_t kLargeBytes = 1024;
+
+// "0.6" for 0.6.1.
+std::string_view minor_release() {
+  constexpr std::string_view kVersion = DROM_VERSION;
+  return kVersion.substr(0, kVersion.rfind('.'));
+}
 
 // An answer without a body, such as a 204, leaves the message for the next step as it was sent.
 // Otherwise that step and its compensation would have nothing to send.
@@ -413,6 +421,7 @@ Result<Exchange> Messages::input(size_t step, bool looks_back) {
   Result<Exchange> out = unpack(step, record_.inputs[step]);
   if (!out) return out;
   out->properties.erase(kNoResult);
+  out->properties.erase(kRelease);
   if (!record_.options.is_null()) {
     Result<Exchange> options = durable::restore_message(record_.options.raw());
     if (!options) return options;
@@ -444,7 +453,9 @@ Result<Exchange> Messages::input(size_t step, bool looks_back) {
   if (looks_back) {
     Result<Object> variables = latest_variables(items);
     if (!variables) return variables.error();
-    if (!variables->empty()) lent.set(kLaterVariables, std::move(*variables));
+    for (const auto& [name, value] : *variables)
+      if (!out->variables.find(name)) out->variables.append(name, value);
+    if (!variables->empty()) lent.set("SagaVariables", std::move(*variables));
   }
   lend_saga_properties(*out, std::move(lent));
   if (!has_result(record_.state.entries[step])) return out;
@@ -454,10 +465,20 @@ Result<Exchange> Messages::input(size_t step, bool looks_back) {
   return out;
 }
 
+void Messages::mark_release(Exchange& first) { first.properties.set(kRelease, minor_release()); }
+
+bool Messages::is_new_refusal(const Error& error) const {
+  if (record_.is_block() || !is_guess_code(error.type)) return false;
+  const Result<Exchange> first = durable::restore_message(record_.inputs[0].raw());
+  const Value* const release = first ? first->properties.find(kRelease) : nullptr;
+  return !release || release->raw() != minor_release();
+}
+
 std::optional<Exchange> Messages::last() {
   Result<Exchange> out = durable::restore_message(cache_.last.raw());
   if (!out) return std::nullopt;
   out->properties.erase(kNoResult);
+  out->properties.erase(kRelease);
   return std::move(*out);
 }
 

@@ -46,6 +46,11 @@ class Messages {
   // For a saga with branches that hand_on() has seen end: the message after its last step.
   std::optional<Exchange> last();
 
+  static void mark_release(Exchange& first);
+  // True if `error` refuses something that the release which began the saga may have allowed. Such an
+  // error parks the saga, so that an upgrade compensates none.
+  bool is_new_refusal(const Error& error) const;
+
   // What has been read from the inputs. It goes with the record, and so must be replaced with it.
   struct Cache {
     bool read = false;

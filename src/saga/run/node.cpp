@@ -3,7 +3,6 @@
 #include "base/text.hpp"
 #include "durable/stored_message.hpp"
 #include "machines/verdict.hpp"
-#include "spi/attachments/tenant.hpp"
 
 namespace drom::saga {
 namespace {
@@ -19,6 +18,7 @@ Node::Node(Options given, sql::Database& database, BuildContext& context)
       background(BackgroundWork::of(context)),
       engine(RunServices::of(context)),
       stalls(Stalls::of(context)),
+      tenants(TenantSources::of(context)),
       store(database, shard.clock),
       targets(context),
       ownership(RouteGraph::of(context)),

@@ -15,6 +15,7 @@
 #include "saga/run/ownership.hpp"
 #include "saga/run/resting.hpp"
 #include "saga/store/store.hpp"
+#include "spi/attachments/tenant.hpp"
 #include "spi/background_work.hpp"
 #include "spi/load/run_services.hpp"
 #include "spi/trace_context.hpp"
@@ -64,6 +65,7 @@ struct Node : std::enable_shared_from_this<Node> {
   BackgroundWork& background;
   RunServices& engine;
   Stalls& stalls;
+  const TenantSources& tenants;
   Store store;
   Targets targets;
   Expressions expressions;

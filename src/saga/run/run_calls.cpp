@@ -221,6 +221,7 @@ async<Result<bool>> Run::fail(Due due, const Error& failure, const CallRecord& c
 
 Failure Run::judge(Due due, const Error& error, const CallRecord& calls) {
   Failure failure = failure_of(error, calls, record.rule(due.step));
+  failure.parks = messages_.is_new_refusal(error);
   const bool must_succeed = record.view().must_succeed(due);
   // Any other action has its maxAttempts, and pauses its site only where it would use none of them.
   if (!must_succeed && failure.counts) return failure;

@@ -14,6 +14,7 @@ namespace drom {
 struct OwnTenant {
   std::string place;        // its schema or database; has no slash
   std::string data_source;  // whose `sql:` steps run in that schema; empty: none
+  bool is_only = false;     // its source has no other tenant; not stored
 };
 using OwnTenantPtr = std::shared_ptr<OwnTenant>;
 
@@ -37,16 +38,16 @@ inline OwnTenantPtr restored_tenant(const Value& stored) {
   return std::make_shared<OwnTenant>(OwnTenant{(*parts)[0].to_text(), (*parts)[1].to_text()});
 }
 
-// The key as it is stored or shared: PLACE/KEY, and without a tenant KEY.
-inline std::string tenant_key(const Exchange& exchange, std::string key) {
+// PLACE/, and without a tenant nothing.
+inline std::string tenant_prefix(const Exchange& exchange) {
   const OwnTenantPtr tenant = tenant_of(exchange);
-  return tenant ? tenant->place + "/" + key : std::move(key);
+  return tenant ? tenant->place + "/" : "";
 }
 
-// Undoes tenant_key().
-inline std::string plain_key(const Exchange& exchange, std::string key) {
-  const std::string prefix = tenant_key(exchange, "");
-  return key.starts_with(prefix) ? key.substr(prefix.size()) : std::move(key);
+// The key as it is stored or shared. It begins with tenant_prefix(), which it gets only once.
+inline std::string tenant_key(const Exchange& exchange, std::string key) {
+  const std::string prefix = tenant_prefix(exchange);
+  return key.starts_with(prefix) ? std::move(key) : prefix + key;
 }
 
 // What the sources with tenants declare at load time.
@@ -54,6 +55,9 @@ struct TenantSources {
   static TenantSources& of(Lifetime& engine) {
     return engine.shared<TenantSources>(std::make_shared<TenantSources>);
   }
+  // The places of one source whose keys belong to its tenants: as last listed, or listed `anew`.
+  using Places = std::function<async<Result<std::vector<std::string>>>(bool anew)>;
+  std::vector<Places> places;
   std::map<std::string, bool> routes;  // by id: whether it attaches the tenant
   std::set<std::string> data_sources;  // see OwnTenant
   std::set<std::string> relays;        // the routes that get the tenant back from an outbox

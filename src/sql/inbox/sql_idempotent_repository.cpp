@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "base/error_reason.hpp"
+#include "base/moment.hpp"
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/build_context.hpp"
 #include "spi/stored_keys.hpp"
@@ -155,6 +156,23 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
     std::vector<bool> out(keys.size());
     for (size_t i = 0; i < results->size(); ++i)
       if (!(*results)[i].rows.empty()) out[i / consumers.size()] = true;
+    co_return out;
+  }
+
+  // A table of the user's can lack the column, and a statement that names it would end the transaction.
+  async<Result<std::optional<WallTime>>> stored_at(std::string consumer, std::string key,
+                                                   Exchange& exchange) override {
+    const std::string select = "SELECT *" + of_key_;
+    const List params = parameters(consumer, key);
+    const bool joins = exchange.unit && is_open(*exchange.unit);
+    Result<sql::Rows> found = sql::Rows();
+    if (joins) found = co_await sql::execute(exchange, database_, select, params);
+    if (!joins) found = co_await database_.execute(select, params);
+    if (!found) co_return found.error();
+    std::optional<WallTime> out;
+    for (size_t i = 0; !found->rows.empty() && i < found->columns.size(); ++i)
+      if (iequals(found->columns[i], "created_at"))
+        if (const Result<WallTime> at = to_moment(found->rows[0][i])) out = *at;
     co_return out;
   }
 

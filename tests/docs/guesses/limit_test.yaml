@@ -1,5 +1,5 @@
 routes: limit.yaml
-properties: { drom.strict: "0.5" }
+failOnWarning: true
 tests:
   - name: a number in a text counts, and another text is refused
     do:

@@ -3,9 +3,12 @@
 import base64
 import json
 import os
+import re
 import socket
 import unittest
+import urllib.request
 import uuid
+from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -15,7 +18,7 @@ import pika
 import redis
 from kafka_topics import make_topic
 from rig import TIMEOUT_S
-from service import Service, data_folder
+from service import Service, data_folder, free_port
 
 KEY_FIELD = "drom.key"
 PROPERTIES = ("content_encoding", "correlation_id", "type", "priority", "expiration", "app_id")
@@ -181,10 +184,19 @@ class BrokerCase(unittest.TestCase):
         self.folder = Path(self.enterContext(data_folder()))
         self.file, self.program = self.folder / "routes.yaml", os.environ["DROM_PROGRAM"]
 
-    def start(self, *items, strict="0.4", program=None, **database):
+    def start(self, *items,  program=None, **database):
         beans = [{"name": "db", "type": "drom.sqlite", "properties": {"file": str(self.folder / "db"), **database}}]
         self.file.write_text(json.dumps([{"beans": beans}, {"from": {"uri": "platform-http:/alive", "steps": [{"log": "alive"}]}}, *items]))
-        options = ["-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}", f"-Ddrom.strict={strict}", "-Ddrom.refuseUncertain=true"]
+        self.management = free_port()
+        options = ["-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}", "--management-port", self.management]
         drom = Service([program or self.program, "run", self.file, *options], self.folder)
         self.addCleanup(drom.kill)
         return drom
+
+    def reported(self):
+        """How often each route has reported a loss. The log has each only once."""
+        out = Counter()
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.management}/metrics") as page:
+            for route, count in re.findall(r'^drom_guesses_total\{route="(\w+)",rule="dropped-property"\S* (\d+)$', page.read().decode(), re.M):
+                out[route] += int(count)
+        return out

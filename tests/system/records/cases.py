@@ -1,7 +1,8 @@
-"""What the generated records of law.py do not reach: expressions, options, changed lists, and the rows of release 0.4.0."""
+"""What the generated records of law.py do not reach: expressions, options, changed lists, and the rows of the last release."""
 
 import gzip
 import json
+import re
 import subprocess
 
 from amqp_peer.case import body, route, throw, when
@@ -11,7 +12,7 @@ from releases import released_program
 TWICE = Record(b"x", b"k", (("h-n", b"1"), ("h-n", b"2")))
 STOCK = [Record(b"1,2", b"tea"), Record(b"3,4", b"milk"), Record(b"5,6", b"rum")]
 BATCH = "&batching=true&maxPollRecords=3&batchingIntervalMs=60000"
-KEEP = "&keepEnvelope=true"
+LOSE = "&keepEnvelope=false"
 JSON = [{"unmarshal": {"json": {}, "allowNullBody": True}}, {"marshal": {"json": {}}}]
 
 
@@ -32,16 +33,15 @@ class Cases(BrokerCase):
         drom.until(lambda: got.extend(record for _, record in broker.read()) or len(got) >= count, "the records")
         return got, drom.log()
 
-    def test_an_expression_reads_the_oldest_of_a_repeated_header_with_a_warning(self):
+    def test_without_the_envelope_an_expression_reads_the_oldest_of_a_repeated_header(self):
         kafka = Kafka(self)
-        got, log = self.passed(kafka, [TWICE], 1, body("${header.h-n}"), {"to": kafka.target})
+        got, _ = self.passed(kafka, [TWICE], 1, body("${header.h-n}"), {"to": kafka.target}, options=LOSE)
         self.assertEqual(got[0].body, b"1")
-        self.assertRegex(log, "E0827.*several values")
 
-    def test_with_the_option_it_reads_the_latest_also_behind_an_outbox_and_all_are_sent(self):
+    def test_it_reads_the_latest_also_behind_an_outbox_and_all_are_sent(self):
         kafka = Kafka(self)
-        drom = self.start(route(kafka.source("r") + KEEP, body("${header.h-n}"), {"to": "outbox:o"}),
-                          route("outbox:o", body("${body}${header.h-n}"), {"to": kafka.target}), strict="0.5")
+        drom = self.start(route(kafka.source("r"), body("${header.h-n}"), {"to": "outbox:o"}),
+                          route("outbox:o", body("${body}${header.h-n}"), {"to": kafka.target}))
         kafka.send([TWICE])
         self.assertEqual(drom.until(kafka.read, "the record")[0][1], Record(b"22", b"k", TWICE.headers))
 
@@ -53,11 +53,11 @@ class Cases(BrokerCase):
     def test_a_captured_send_keeps_a_repeated_header(self):
         kafka = Kafka(self)
         block = {"transacted": {"steps": [{"to": "sql:SELECT 1?outputHeader=CamelOne"}, {"to": kafka.target}]}}
-        self.assertEqual(self.passed(kafka, [TWICE], 1, block, options=KEEP, outbox="sends")[0], [TWICE])
+        self.assertEqual(self.passed(kafka, [TWICE], 1, block,  outbox="sends")[0], [TWICE])
 
     def test_an_operator_replaces_all_values_of_a_header_of_a_dead_event(self):
         kafka = Kafka(self)
-        drom = self.start(route(kafka.source("r") + KEEP, {"to": "outbox:o"}),
+        drom = self.start(route(kafka.source("r"), {"to": "outbox:o"}),
                           route("outbox:o", when("${header.h-n} != '3'", throw()), {"to": kafka.target}))
         kafka.send([TWICE])
         edit = [self.program, "dlq", "edit", "--key", "k", "--header", "h-n=3", "--url", self.folder / "db"]
@@ -65,27 +65,27 @@ class Cases(BrokerCase):
         self.assertEqual(drom.until(kafka.read, "the record")[0][1].headers, (("h-n", b"3"),))
 
     def test_this_release_and_the_last_read_the_rows_of_each_other(self):
-        old = released_program("0.4.0", self.folder)
-        for writer, reader, value in ((old, self.program, b"2"), (self.program, old, b"1")):
+        old = released_program(self.folder)
+        for writer, reader in ((old, self.program), (self.program, old)):
             kafka = Kafka(self)
             drom = self.start(route(kafka.source("r"), {"to": "outbox:o"}, {"log": "stored " + kafka.place}), program=writer)
             kafka.send([TWICE])
             drom.until_match(r"\] stored " + kafka.place)
             drom.stop()
             drom = self.start(route("outbox:o", {"to": kafka.target}), program=reader)
-            self.assertEqual(drom.until(kafka.read, "the record")[0][1].headers, (("h-n", value),))
+            self.assertEqual(drom.until(kafka.read, "the record")[0][1].headers, TWICE.headers)
             drom.stop()
 
-    def test_a_part_that_reads_the_keys_of_its_batch_gets_a_warning(self):
+    def test_a_part_without_its_envelope_that_reads_the_keys_of_its_batch_gets_a_warning(self):
         kafka = Kafka(self)
         got, log = self.passed(kafka, STOCK, 3, split(body("${header.kafka.key}"), {"marshal": {"json": {}}}, {"to": kafka.target}),
-                               options=BATCH)
+                               options=BATCH + LOSE)
         self.assertEqual([(one.key, json.loads(one.body)) for one in got], [(one.key, ["tea", "milk", "rum"]) for one in STOCK])
         self.assertRegex(log, "E0827.*list of all keys")
 
-    def test_with_the_option_it_reads_its_own_key(self):
+    def test_a_part_reads_its_own_key(self):
         kafka = Kafka(self)
-        got, log = self.passed(kafka, STOCK, 3, split(body("${header.kafka.key}"), {"to": kafka.target}), options=BATCH + KEEP)
+        got, log = self.passed(kafka, STOCK, 3, split(body("${header.kafka.key}"), {"to": kafka.target}), options=BATCH)
         self.assertEqual(got, [Record(one.key, one.key) for one in STOCK])
         self.assertNotIn("E08", log)
 
@@ -103,7 +103,7 @@ class Cases(BrokerCase):
     def test_parts_that_are_collected_again_have_their_own_keys(self):
         collect = {"split": {"simple": "${body}", "aggregationStrategy": "GroupedBody", "steps": [body("${body}!")]}}
         wanted = [Record(one.body + b"!", one.key) for one in STOCK]
-        for options, around in ((BATCH, list), (BATCH + KEEP, list), ("", lambda steps: [group(*steps)])):
+        for options, around in ((BATCH + LOSE, list), (BATCH, list), ("", lambda steps: [group(*steps)])):
             for sends in (lambda step: step, split):
                 kafka = Kafka(self)
                 got, log = self.passed(kafka, STOCK, 3, *around([collect, sends({"to": kafka.target})]), options=options)
@@ -117,34 +117,33 @@ class Cases(BrokerCase):
 
     def test_a_whole_list_is_sent_with_the_envelopes_of_its_records(self):
         records = [TWICE, Record(None, b"gone"), Record(b"y")]
-        for options, shape in ((BATCH + KEEP, lambda send: send), ("", lambda send: group(send, keepEnvelope=True))):
+        for options, shape in ((BATCH, lambda send: send), ("", lambda send: group(send))):
             kafka = Kafka(self)
             self.assertEqual(self.passed(kafka, records, 3, shape({"to": kafka.target}), options=options)[0], records)
 
     def test_a_step_before_the_split_counts_for_all_parts(self):
         kafka = Kafka(self)
         steps = [{"removeHeader": "kafka.key"}, {"setHeader": {"name": "h-n", "constant": "3"}}, split({"to": kafka.target})]
-        got, _ = self.passed(kafka, [*STOCK[:2], TWICE], 3, group(*steps, keepEnvelope=True))
+        got, _ = self.passed(kafka, [*STOCK[:2], TWICE], 3, group(*steps))
         self.assertEqual({(one.key, one.headers) for one in got}, {(None, (("h-n", b"3"),))})
 
-    def test_a_parsed_tombstone_and_an_empty_list_get_warnings(self):
+    def test_a_parsed_tombstone_stays_one_and_an_empty_list_gets_a_warning(self):
         kafka = Kafka(self)
         got, log = self.passed(kafka, [Record(b"[]", b"a"), Record(None, b"b")], 3, JSON[0], {"to": kafka.target},
                                JSON[1], {"to": kafka.target})
-        self.assertCountEqual([one.body for one in got], [b"[]", None, b"null"])
+        self.assertCountEqual([one.body for one in got], [b"[]", None, None])
         self.assertRegex(log, "E0827.*empty list")
-        self.assertRegex(log, "E0827.*tombstone is written as a value")
 
-    def test_marshal_can_keep_a_tombstone(self):
+    def test_marshal_can_write_a_tombstone_as_a_value(self):
         kafka = Kafka(self)
-        got, log = self.passed(kafka, [Record(None, b"b")], 1, JSON[0], {"marshal": {"json": {}, "allowNullBody": True}},
+        got, log = self.passed(kafka, [Record(None, b"b")], 1, JSON[0], {"marshal": {"json": {}, "allowNullBody": False}},
                                {"to": kafka.target})
-        self.assertEqual(got, [Record(None, b"b")])
+        self.assertEqual(got, [Record(b"null", b"b")])
         self.assertNotIn("E08", log)
 
-    def test_a_record_keeps_its_time_on_request(self):
+    def test_a_record_keeps_its_time(self):
         kafka, rabbit = Kafka(self), RabbitMq(self)
-        drom = self.start(route(kafka.source("r"), {"to": rabbit.target + KEEP}, {"to": kafka.target + KEEP}))
+        drom = self.start(route(kafka.source("r"), {"to": rabbit.target}, {"to": kafka.target}))
         kafka.send([Record(b"x")], timestamp=1_700_000_000_123)
         self.assertEqual(drom.until(kafka.raw, "the record")[0].timestamp()[1], 1_700_000_000_123)
         self.assertEqual(rabbit.raw()[0][0].timestamp, 1_700_000_000)
@@ -152,12 +151,12 @@ class Cases(BrokerCase):
     def test_a_body_that_was_unpacked_has_no_content_encoding(self):
         rabbit = RabbitMq(self)
         packed = Record(gzip.compress(b"x"), properties=(("content_encoding", "gzip"),))
-        got, _ = self.passed(rabbit, [packed], 1, {"unmarshal": {"gzipDeflater": {}}}, {"to": rabbit.target + KEEP})
+        got, _ = self.passed(rabbit, [packed], 1, {"unmarshal": {"gzipDeflater": {}}}, {"to": rabbit.target})
         self.assertEqual(got, [Record(b"x")])
 
     def test_a_dead_letter_keeps_its_reply_address_if_it_is_no_request(self):
         rabbit = RabbitMq(self)
-        letters = {"deadLetterChannel": {"deadLetterUri": rabbit.target + KEEP + "&exchangePattern=InOnly"}}
+        letters = {"deadLetterChannel": {"deadLetterUri": rabbit.target + "&exchangePattern=InOnly"}}
         drom = self.start({"errorHandler": letters}, route(rabbit.source("r"), throw()))
         rabbit.send([Record(b"x", properties=(("correlation_id", "c1"), ("reply_to", "answers")))])
         got = drom.until(rabbit.raw, "the dead letter")[0][0]
@@ -166,7 +165,7 @@ class Cases(BrokerCase):
     def test_options_set_each_property_and_win_over_those_that_are_kept(self):
         rabbit = RabbitMq(self)
         options = "&contentEncoding=br&appId=till&userId=guest&priority=2&overrideTimestamp=2026-01-01T00:00:00Z"
-        drom = self.start(route(rabbit.source("r"), {"to": rabbit.target + KEEP + options}))
+        drom = self.start(route(rabbit.source("r"), {"to": rabbit.target + options}))
         rabbit.send([Record(b"x", properties=(("priority", 5), ("message_id", "m"), ("delivery_mode", 1)))])
         got = drom.until(rabbit.raw, "the message")[0][0]
         self.assertEqual((got.content_encoding, got.app_id, got.user_id, got.priority, got.timestamp, got.message_id, got.delivery_mode),
@@ -183,7 +182,8 @@ class Cases(BrokerCase):
         at, key = f"redis:{redis.address}?command=", redis.place
         drom = self.start(route("platform-http:/set", JSON[0], {"to": at + f"HMSET&key={key}&values=${{body}}"}),
                           route("platform-http:/key", JSON[0], {"to": at + "DEL&key=${body}"}),
-                          route("platform-http:/keys", JSON[0], {"to": at + "DEL&keys=${body}"}), strict="0.5")
-        for path, content, refused in (("set", {"a": None}, True), ("set", {"a": ""}, False), ("key", [key], True), ("keys", [key], False)):
-            self.assertEqual(drom.request("POST", "/" + path, json.dumps(content))[0] >= 400, refused, (path, content))
+                          route("platform-http:/keys", JSON[0], {"to": at + "DEL&keys=${body}"}))
+        for path, content, warned in (("set", {"a": None}, 1), ("set", {"a": ""}, 1), ("key", [key], 2), ("keys", [key], 2)):
+            self.assertEqual(drom.request("POST", "/" + path, json.dumps(content))[0], 200)
+            drom.until(lambda warned=warned: len(re.findall(r"warning .* E08", drom.log())) == warned, f"{warned} warnings")
         self.assertFalse(redis.client.exists(key))

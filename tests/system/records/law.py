@@ -1,8 +1,7 @@
-"""Generated records go from each broker through each shape of route to each broker, in a strict project.
+"""Generated records go from each broker through each shape of route to each broker.
 
-Each must arrive as it was sent, or be refused with E0827. With keepEnvelope, no shape may refuse more than the plain route.
-DROM_RECORDS_SEED chooses the records, and DROM_GOLDEN_UPDATE=1 writes the table of docs/reference/records.md.
-DROM_RECORDS_STRICT=0.4 leaves out keepEnvelope, so that the program of release 0.4.0 can run."""
+Each must arrive as it was sent, or its loss is reported with E0827. No shape may lose more than the plain route.
+DROM_RECORDS_SEED chooses the records, and DROM_GOLDEN_UPDATE=1 writes the table of docs/reference/records.md."""
 
 import gzip
 import os
@@ -18,8 +17,6 @@ from brokers import BrokerCase, Kafka, Nats, RabbitMq, Record, Redis
 from rig import TIMEOUT_S, poll
 
 SEED = int(os.environ.get("DROM_RECORDS_SEED") or 2)
-STRICT = os.environ.get("DROM_RECORDS_STRICT") or "0.5"
-MODES = ["usual", "kept"] if STRICT != "0.4" else ["usual"]
 PAGE = Path(__file__).parents[3] / "docs/reference/records.md"
 ALL = ("kafka", "rabbitmq", "redis", "nats")
 
@@ -77,32 +74,26 @@ def generate(source, dice):
     return out
 
 
-def refusing(via, target, count, *steps):
-    caught = {"exception": "E0827" if STRICT != "0.4" else "E0801", "steps": [{"log": f"refused {via} {target} {count}"}]}
-    return {"doTry": {"steps": list(steps), "doCatch": [caught]}}
-
-
-def shapes(source, targets, mode):
+def shapes(source, targets):
     """The name of each route, and its items."""
-    keep = "&keepEnvelope=true" * (mode == "kept")
     for shape in ["plain", "group", "stored", "outbox", "letter", *["batch", "batchletter"] * (source.name == "kafka")]:
-        via = f"{source.name}_{shape}_{mode}"
-        uri, items = source.source(via) + keep * (source.name == "kafka"), []
-        sends = [refusing(via, one.name, 1, {"to": one.target + keep * one.has_option}) for one in targets]
-        steps = [{"setHeader": {"name": "via", "constant": via}}, *sends]
+        via = f"{source.name}_{shape}"
+        uri = source.source(via)
+        # The metric of guesses names the route, so each send has one.
+        items = [{"route": {"id": f"{via}_{one.name}"} | route(f"direct:{via}_{one.name}", {"to": one.target})} for one in targets]
+        steps = [{"setHeader": {"name": "via", "constant": via}}, *({"to": f"direct:{via}_{one.name}"} for one in targets)]
         split, count = {"split": {"simple": "${body}", "steps": steps}}, 1
         if "batch" in shape:
             uri, steps, count = uri + "&batching=true&maxPollRecords=2", [split], "${header.kafka.batchSize}"
         if shape in ("group", "stored"):
             group = {"correlationExpression": {"constant": "all"}, "aggregationStrategy": "GroupedBody", "completionSize": 2}
-            group |= {"keepEnvelope": True} if keep else {}
             if shape == "stored":
                 items.append({"beans": [{"name": via, "type": "drom.sqlAggregationRepository", "properties": {"repositoryName": via}}]})
                 group["aggregationRepository"] = via
-            steps = [{"aggregate": {**group, "steps": [refusing(via, "all", 2, split)]}}]
+            steps = [{"aggregate": {**group, "steps": [split]}}]
         if shape == "outbox":
             items.append(route("outbox:" + via, *steps))
-            steps = [refusing(via, "all", 1, {"to": f"outbox:{via}{keep.replace('&', '?')}"})]
+            steps = [{"to": "outbox:" + via}]
         own = {"id": via}
         if "letter" in shape:
             own["errorHandler"] = {"deadLetterChannel": {"deadLetterUri": "dead-letters:all"}}
@@ -110,71 +101,59 @@ def shapes(source, targets, mode):
         yield via, [*items, {"route": own | route(uri, *steps)}]
 
 
-def as_expected(record, via, target):
-    """The key of an event orders its table. It goes to RabbitMQ only with keepEnvelope."""
-    return replace(record, key=None) if via.endswith("_outbox_usual") and target == "rabbitmq" else record
-
-
 class Law(BrokerCase):
     def run_routes(self, brokers, sent):
-        """What has arrived, and how many records were refused, by route and target."""
-        routes = {via: items for source in brokers for mode in MODES for via, items in shapes(source, brokers, mode)}
+        """What has arrived, and how many losses were reported, by route and target."""
+        routes = {via: items for source in brokers for via, items in shapes(source, brokers)}
         mend = route("platform-http:/mend", {"setVariable": {"name": "global:mended", "constant": "yes"}})
-        drom = self.start(mend, *(item for items in routes.values() for item in items), strict=STRICT)
+        drom = self.start(mend, *(item for items in routes.values() for item in items))
         for source in brokers:
             source.send([record for _, record in sent[source.name]])
         size = {via: len(sent[via.split("_")[0]]) for via in routes}
         letters = sum(count for via, count in size.items() if "letter" in via)
         drom.while_running(lambda: sum(map(int, re.findall(r"\] dead (\d+)", drom.log()))) >= letters, "the dead letters", 0.2)
         drom.request("POST", "/mend")
-        arrived, refused = {(via, name): Counter() for via in routes for name in ALL}, Counter()
+        arrived = {(via, name): Counter() for via in routes for name in ALL}
 
         def is_complete():
             for target in brokers:
                 for via, record in target.read():
                     arrived[via, target.name][record] += 1
-            refused.clear()
-            for via, target, count in re.findall(r"\] refused (\w+) (\w+) (\d+)", drom.log()):
-                refused.update({(via, name): int(count) for name in (ALL if target == "all" else [target])})
-            return all(got.total() + refused[way] >= size[way[0]] for way, got in arrived.items())
+            return all(got.total() >= size[way[0]] for way, got in arrived.items())
 
         # The last letter can be stored after its line in the log.
         for _ in range(4):
             subprocess.run([self.program, "dlq", "retry", "--all", "--url", self.folder / "db"], capture_output=True, check=False)
             if poll(is_complete, TIMEOUT_S / 4, 0.2):
                 break
-        return arrived, refused
+        reported = self.reported()
+        return arrived, {(via, name): reported[via] + reported[f"{via}_{name}"] for via, name in arrived}
 
-    def test_a_record_arrives_as_it_was_sent_or_is_refused(self):
+    def test_a_record_arrives_as_it_was_sent_or_is_reported(self):
         dice, brokers = random.Random(SEED), [kind(self) for kind in (Kafka, RabbitMq, Redis, Nats)]
         sent = {name: generate(name, dice) for name in ALL}
-        arrived, refused = self.run_routes(brokers, sent)
+        arrived, reported = self.run_routes(brokers, sent)
         faults, verdicts = [], defaultdict(set)
         for (via, target), got in arrived.items():
-            source, shape, mode = via.split("_")
-            wanted = Counter(as_expected(record, via, target) for _, record in sent[source])
-            lost = wanted - got
-            if changed := got - wanted:
-                faults.append(f"{via} to {target}: {min(changed, key=lambda one: len(repr(one)))} has arrived, but was not sent")
-            elif lost.total() != refused[via, target]:
-                faults.append(f"{via} to {target}: {refused[via, target]} were refused, but these are missing: {list(lost)}")
-            elif mode == "kept":
-                missed = [one for one in arrived[f"{source}_plain_kept", target] - got if (shape, one.key) != ("outbox", b"")]
-                faults += [f"{via} to {target}: refuses {one}, which the plain route passes on" for one in missed[:1]]
+            source, shape = via.split("_")
+            lost = Counter(record for _, record in sent[source]) - got
+            if got.total() != len(sent[source]):
+                faults.append(f"{via} to {target}: {got.total()} of {len(sent[source])} records have arrived")
+            elif lost.total() > reported[via, target] or (shape == "plain" and lost.total() != reported[via, target]):
+                faults.append(f"{via} to {target}: {reported[via, target]} losses were reported, but these have changed: {list(lost)}")
+            else:
+                whole = arrived[f"{source}_plain", target] & lost
+                missed = [one for one in whole if (shape, one.key) != ("outbox", b"")]
+                faults += [f"{via} to {target}: changes {one}, which the plain route passes on" for one in missed[:1]]
             for part, record in sent[source] if shape == "plain" else []:
-                verdicts[part, target, mode].add(record not in lost)
+                verdicts[part, target].add(record not in lost)
         if faults:
             self.fail("\n".join(["", *faults, f"To repeat it: DROM_RECORDS_SEED={SEED} ./dev test records.law"]))
-        for mode in MODES:
-            for shape in {via.split("_")[1] for via, _ in arrived}:
-                count = sum(got.total() for (via, _), got in arrived.items() if via.endswith(f"_{shape}_{mode}"))
-                self.assertGreaterEqual(count, 16, f"too few records have passed the shape {shape}, {mode}")
         self.check_page(verdicts)
 
     def check_page(self, verdicts):
         def cell(part, target):
-            usual, kept = (verdicts[part, target, mode] == {True} for mode in ("usual", "kept"))
-            return "kept" if usual and kept else "with `keepEnvelope`" if kept else "reported"
+            return "kept" if verdicts[part, target] == {True} else "reported"
 
         rows = ["| Part of a record | Kafka | RabbitMQ | Redis stream | JetStream |", "|---|---|---|---|---|"]
         rows += [f"| {part} | {' | '.join(cell(part, target) for target in ALL)} |" for part, _, _ in PARTS]

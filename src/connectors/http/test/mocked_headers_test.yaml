@@ -1,4 +1,4 @@
-properties: { drom.defaults: "0.5", drom.strict: "0.4" }
+failOnWarning: true
 inline: |
   - route:
       id: orders

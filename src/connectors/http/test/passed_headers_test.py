@@ -5,7 +5,6 @@ import random
 from amqp_peer.case import TRACE, PeerCase, body, main, route
 from http_mock import HttpMock
 
-NEW = ["-Ddrom.defaults=0.5", "-Ddrom.strict=0.5"]
 ROWS = {"setBody": {"json": [{"a": 1}]}}
 CSV = {"marshal": {"csv": {}}}
 CALLER = {"Content-Type": "application/json", "X-Hub-Signature": "s", "If-None-Match": "*", "Accept-Language": "de", "X-Shop-Id": "7",
@@ -39,8 +38,8 @@ class HeaderCase(PeerCase):
     def to(self, path, **options):
         return {"to": {"uri": f"{self.services.url}/{path}", "parameters": options}}
 
-    def serve_all(self, routes, arguments):
-        self.start(*(route("platform-http:/" + path, *steps) for path, steps in routes.items()), arguments=arguments)
+    def serve_all(self, routes):
+        self.start(*(route("platform-http:/" + path, *steps) for path, steps in routes.items()))
 
     def call(self, path, **headers):
         return self.drom.request("POST", "/" + path, "{}", CALLER | headers)
@@ -58,14 +57,8 @@ class Provenance(HeaderCase):
         return [header("X-Tenant", "t"), self.to("201/first"), self.to("207/second"),
                 body("${header.CamelHttpResponseCode} ${header.Location}")]
 
-    def test_the_first_defaults_pass_headers_on(self):
-        self.serve_all({"a": self.chain()}, [])
-        status, headers, text = self.call("a")
-        self.assertEqual((status, headers["X-Rate"], text), (207, "9", b"207 /there"))
-        self.assertLessEqual({"x-hub-signature", "if-none-match", "location", "x-rate"}, self.sent("207/second"))
-
     def test_only_what_the_route_has_set_passes(self):
-        self.serve_all({"a": self.chain(), "empty": [self.to("204"), ROWS]}, NEW)
+        self.serve_all({"a": self.chain(), "empty": [self.to("204"), ROWS]})
         chance = random.Random(102)
         for _ in range(20):
             theirs, ours = ({f"X-{chance.getrandbits(24):x}": "v" for _ in range(chance.randint(0, 5))} for _ in range(2))
@@ -84,7 +77,7 @@ class Provenance(HeaderCase):
             "set": [self.to("201/x"), *(header(name, "${header." + name + "}") for name in ("CamelHttpResponseCode", "Location"))],
             "login": [self.to("200/login", forwardCredentials=True)],
             "proxy": [self.to("404/proxy", bridgeEndpoint=True, throwExceptionOnFailure=False)],
-        }, NEW)
+        })
         for path in "named", "set":
             status, headers, _ = self.call(path)
             self.assertEqual((status, headers["Location"], "X-Rate" in headers), (201, "/there", False))
@@ -97,13 +90,16 @@ class Provenance(HeaderCase):
         self.assertEqual(self.sent("404/proxy"), {name.lower() for name in CALLER} - {"authorization"})
         self.assert_quiet()
 
-    def test_an_error_response_that_goes_out_as_a_success_is_reported(self):
-        call = self.to("404", throwExceptionOnFailure=False)
-        self.serve_all({"handled": [call, ROWS], "hidden": [call]}, NEW)
-        self.assertEqual(self.call("handled")[0], 200)
+    def test_the_unchanged_body_of_a_failed_call_keeps_its_status(self):
+        calls = {status: self.to(str(status), throwExceptionOnFailure=False) for status in (201, 400, 404, 429, 500, 503)}
+        self.serve_all({str(status): [call, {"log": "called"}] for status, call in calls.items()} | {
+            "handled": [calls[404], ROWS], "chosen": [calls[500], header("CamelHttpResponseCode", 502)],
+            "again": [calls[500], calls[201]], "stopped": [calls[503], {"stop": {}}]})
+        for status in calls:
+            got, headers, text = self.call(str(status))
+            self.assertEqual((got, text, "X-Rate" in headers), (200 if status < 400 else status, b'{"from":"service"}', False))
+        self.assertEqual([self.call(path)[0] for path in ("handled", "chosen", "again", "stopped")], [200, 502, 200, 503])
         self.assert_quiet()
-        self.assertEqual(self.call("hidden")[0], 200)
-        self.until_logged("stale-header/hidden-failure")
 
 
 class Types(HeaderCase):
@@ -111,7 +107,7 @@ class Types(HeaderCase):
         types = {"csv": "text/csv; charset=utf-8", "yaml": "application/yaml", "gzipDeflater": "application/gzip",
                  "zipDeflater": "application/zlib", "zipFile": "application/zip", "base64": "text/plain"}
         routes = {name: [ROWS, *([] if name in ("csv", "yaml") else [CSV]), {"marshal": {name: {}}}] for name in types}
-        self.serve_all(routes | {"later": [ROWS, CSV, ROWS], "sent": [ROWS, CSV, ROWS, self.to("200")]}, NEW)
+        self.serve_all(routes | {"later": [ROWS, CSV, ROWS], "sent": [ROWS, CSV, ROWS, self.to("200")]})
         for path, expected in (types | {"later": "application/json"}).items():
             status, headers, _ = self.call(path)
             self.assertEqual((status, headers["Content-Type"]), (200, expected))
@@ -120,7 +116,7 @@ class Types(HeaderCase):
         self.assert_quiet()
 
 
-class Strict(HeaderCase):
+class Stale(HeaderCase):
     def stale(self):
         aside = {"to": {"uri": self.services.url + "/200", "variableReceive": "v"}}
         return {"status": [self.to("204"), ROWS], "type": [ROWS, CSV, body("${body}${body}")], "key": [header("X-API-Key", "k"), aside]}
@@ -128,7 +124,7 @@ class Strict(HeaderCase):
     def test_a_stale_header_is_removed_from_the_answer(self):
         meant = {"uri": "platform-http:/meant", "suppressWarnings": "stale-header/answer-status"}
         routes = [route("platform-http:/" + path, *steps) for path, steps in self.stale().items()]
-        self.start(*routes, route(meant, self.to("204"), ROWS), arguments=["-Ddrom.strict=0.5"])
+        self.start(*routes, route(meant, self.to("204"), ROWS))
         self.assertEqual(self.call("status")[::2], (200, b'[{"a":1}]'))
         status, headers, _ = self.call("type")
         self.assertEqual((status, headers["Content-Type"]), (200, "text/plain; charset=utf-8"))
@@ -138,12 +134,8 @@ class Strict(HeaderCase):
         self.assertEqual(self.metric("drom_guesses_total"), 3)
         self.drom.until(lambda: self.drom.log().count("is removed from the answer") == 3, "three warnings")
 
-    def test_the_earlier_level_answers_500(self):
-        self.serve_all(self.stale(), ["-Ddrom.strict=0.4"])
-        self.assertEqual([self.call(path)[0] for path in self.stale()], [500] * 3)
-
     def test_a_body_that_is_not_sent_fails_before_the_call(self):
-        self.serve_all({"a": [self.to("200", q=1)]}, NEW)
+        self.serve_all({"a": [self.to("200", q=1)]})
         self.assertEqual((self.call("a")[0], self.services.seen), (400, {}))
 
 

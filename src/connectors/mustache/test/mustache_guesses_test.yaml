@@ -1,4 +1,4 @@
-properties: { drom.strict: "0.4" }
+failOnWarning: true
 inline: |
   - from:
       uri: direct:paid

@@ -1,5 +1,5 @@
 # Expressions in a batch, and the guesses about parameters and columns, which are errors here.
-properties: { drom.strict: "0.4" }
+failOnWarning: true
 inline: |
   - beans:
       - name: db

@@ -20,12 +20,13 @@ class ControllerCall final : public AsyncProcessor {
         exchange.fail(std::move(value.error()));
         continue;
       }
-      const std::string prefix = tenant_key(exchange, ""), key = prefix + value->to_text();
+      const std::string written = value->to_text(), key = tenant_key(exchange, written);
       const std::string* const only = key_ ? &key : nullptr;
       size_t groups = 0;
-      for (const auto& [step, act] : controller_.steps) groups += act(action_, only, prefix);
+      for (const auto& [step, act] : controller_.steps)
+        groups += act(action_, only, tenant_prefix(exchange));
       for (const auto& [step, act] : controller_.stored) {
-        const Result<size_t> ended = co_await act(action_, only, prefix, exchange.unit);
+        const Result<size_t> ended = co_await act(action_, key_ ? &written : nullptr, exchange);
         if (!ended) exchange.fail(ended.error());
         if (ended) groups += *ended;
       }

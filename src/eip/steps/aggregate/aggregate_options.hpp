@@ -6,7 +6,7 @@
 #include "eip/holding_step.hpp"
 #include "eip/steps/aggregate/aggregate_spec.hpp"
 #include "machines/aggregator.hpp"
-#include "spi/attachments/tenant.hpp"
+#include "spi/former_key.hpp"
 
 namespace drom::durable {
 struct AggregationRepository;
@@ -93,6 +93,14 @@ inline Result<int64_t> number_of(const ExpressionPtr& expression, const char* op
                                     std::string(to_string(value->kind())) + ", not a whole number");
 }
 
+// Gives a member or a group its key as the route has written it.
+inline void set_written_key(Exchange& exchange, const std::string& key) {
+  const std::string prefix = tenant_prefix(exchange);
+  const Value* const known = prefix.empty() ? nullptr : exchange.properties.find(kKey);
+  if (known && known->raw() == key) return;  // the route has begun it with the tenant
+  exchange.properties.set(kKey, key.substr(key.starts_with(prefix) ? prefix.size() : 0));
+}
+
 struct Options {
   AggregatorRules rules;
   MergeRule merge;
@@ -110,7 +118,8 @@ struct Options {
   }
 
   // A text; or for the signal to complete all groups, a list with the key of an included message.
-  Result<Value> key_of(Exchange& exchange, const Scope& scope) const {
+  Result<Value> key_of(Exchange& exchange, const Scope& scope,
+                       std::optional<FormerKey>* former = nullptr) const {
     const bool by_header = take_flag(exchange.message.headers, kCompleteAll);
     if (take_flag(exchange.properties, kCompleteAll) || by_header) return Value(List());
     Result<Value> key = correlation->evaluate(exchange, scope.eval());
@@ -128,7 +137,11 @@ struct Options {
                          "such messages pass"),
                    "org.apache.camel.CamelExchangeException");
     }
-    if (tenant_of(exchange)) *key = tenant_key(exchange, text);
+    if (tenant_of(exchange)) {
+      if (former) *former = FormerKey::of(exchange, text);
+      if (tenant_key(exchange, text) == text) exchange.properties.set(kKey, text);
+      *key = tenant_key(exchange, text);
+    }
     if (take_flag(exchange.message.headers, kCompleteAllInclusive)) return Value(List(1, *key));
     return key;
   }
@@ -136,7 +149,7 @@ struct Options {
   Result<void> judge(Exchange& exchange, const std::string& key, size_t count, const Scope& scope,
                      GroupArrival& arrival) const {
     exchange.properties.set(kSize, static_cast<int64_t>(count));
-    exchange.properties.set(kKey, plain_key(exchange, key));
+    set_written_key(exchange, key);
     if (counts_first_body && (exchange.message.body.is_text() || exchange.message.body.is_bytes()))
       return Error(
           ErrorKind::config,

@@ -13,9 +13,9 @@ struct AggregateController {
   using Target =
       std::function<size_t(Action action, const std::string* key, const std::string& prefix)>;
   std::map<const void*, Target> steps;
-  // The same for steps with a durable repository.
+  // The same for steps with a durable repository. `key` is as the route of `sender` has written it.
   using StoredTarget = std::function<async<Result<size_t>>(Action action, const std::string* key,
-                                                           std::string prefix, UnitOfWork* unit)>;
+                                                           const Exchange& sender)>;
   std::map<const void*, StoredTarget> stored;
 };
 

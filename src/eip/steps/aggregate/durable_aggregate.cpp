@@ -76,7 +76,8 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     BatchCut failed;
     for (Exchange& exchange : batch) {
       if (!failed.admits(exchange)) continue;
-      const Result<Value> key = o_.key_of(exchange, scope);
+      std::optional<FormerKey> former;
+      const Result<Value> key = o_.key_of(exchange, scope, &former);
       if (key && key->is_null()) continue;
       Result<std::shared_ptr<Request>> request =
           key ? request_of(*key, exchange, scope) : key.error();
@@ -84,6 +85,7 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
         failed.fail(exchange, std::move(request.error()));
         continue;
       }
+      if (*request) (*request)->former = std::move(former);
       if (!arrivals.empty() && arrivals.back().first->unit != exchange.unit)
         co_await store(arrivals);
       if (*request && o_.rules.on_new_group &&
@@ -195,20 +197,20 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
   }
 
   async<> end_all(Exchange& exchange, CompletedBy by, std::string except) {
-    const Result<size_t> ended =
-        co_await intake_.end_all(by, tenant_key(exchange, ""), std::move(except), exchange.unit);
+    const Result<size_t> ended = co_await intake_.end_all(by, exchange, std::move(except));
     if (!ended) exchange.fail(ended.error());
   }
 
   async<Result<size_t>> control(AggregateController::Action action, const std::string* key,
-                                std::string prefix, UnitOfWork* unit) {
-    if (unit && repository_.data_source.empty()) co_return cannot_join(repository_);
+                                const Exchange& sender) {
+    if (sender.unit && repository_.data_source.empty()) co_return cannot_join(repository_);
     std::optional<CompletedBy> by;
     if (action == AggregateController::Action::complete) by = CompletedBy::force;
-    if (!key) co_return co_await intake_.end_all(by, std::move(prefix), "", unit);
-    std::vector<std::string> keys;
-    if (key->size() <= durable::kKeyBytesMax) keys.push_back(*key);
-    co_return co_await intake_.submit(Request::Kind::end, std::move(keys), by, unit);
+    if (!key) co_return co_await intake_.end_all(by, sender, "");
+    Intake::Requests requests;
+    if (tenant_key(sender, *key).size() <= durable::kKeyBytesMax)
+      requests.push_back(Intake::ending(*key, by, sender));
+    co_return co_await intake_.count_groups(std::move(requests), sender.unit);
   }
 
   void committed(const Intake::Committed& change) {
@@ -255,8 +257,9 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
   async<Result<milliseconds>> look() {
     const size_t flushes = flushes_;
     Result<size_t> ended = size_t{0};
+    const Exchange nobody;
     if (flushes > 0 && o_.forces_on_stop)
-      ended = co_await intake_.end_all(CompletedBy::force, "", "", nullptr);
+      ended = co_await intake_.end_all(CompletedBy::force, nobody, "");
     if (!ended) co_return ended.error();
     Result<durable::DueKeys> due = co_await store_.due(kDueMax);
     if (!due) co_return due.error();

@@ -70,13 +70,16 @@ Result<void> GroupContent::add(const MergeRule& rule, const Exchange& part, size
   if (merged_ && (!backup_ || backup_->parts.size() >= size / kBackupPart))
     backup_ = std::make_unique<Backup>(Backup{merged_->copy(), {}});
   if (backup_) backup_->parts.push_back(part.detached());
+  const OwnTenantPtr tenant = tenant_of(merged_ ? *merged_ : part);
   Result<Exchange> merged = merge(*rule.strategy, std::exchange(merged_, {}), part.detached());
   if (!merged || merged->failed()) {
     undo(rule);
     return merged ? *merged->error : merged.error();
   }
   merged_ = std::move(*merged);
-  set_tenant(*merged_, tenant_of(part));  // a strategy can return a new exchange
+  // A strategy can return any exchange, but the group keeps the tenant of its first member.
+  if (!tenant && tenant_of(*merged_)) detach<OwnTenant>(*merged_);
+  set_tenant(*merged_, tenant);
   return {};
 }
 

@@ -148,7 +148,7 @@ Result<Exchange> Courier::exchange_of(const Delivery& group) {
   Exchange out = content.take(o_.merge);
   drop_signals(out.properties);
   out.properties.set(kSize, group.size);
-  out.properties.set(kKey, plain_key(out, group.key));
+  set_written_key(out, group.key);
   out.properties.set(kCompletedBy, group.completed_by);
   // Beyond the numbers that the engine counts.
   out.serial = static_cast<uint64_t>(durable::stable_hash(group.id)) | uint64_t{1} << 62;

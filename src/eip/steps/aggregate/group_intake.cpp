@@ -87,6 +87,19 @@ async<Result<size_t>> Intake::submit(Request::Kind kind, std::vector<std::string
   for (std::string& key : keys)
     requests.push_back(
         std::make_shared<Request>(Request{.kind = kind, .key = std::move(key), .by = by}));
+  return count_groups(std::move(requests), unit);
+}
+
+std::shared_ptr<Intake::Request> Intake::ending(const std::string& key,
+                                                std::optional<CompletedBy> by,
+                                                const Exchange& sender) {
+  return std::make_shared<Request>(Request{.kind = Request::Kind::end,
+                                           .key = tenant_key(sender, key),
+                                           .by = by,
+                                           .former = FormerKey::of(sender, key)});
+}
+
+async<Result<size_t>> Intake::count_groups(Requests requests, UnitOfWork* unit) {
   co_await submit(requests, unit);
   size_t groups = 0;
   for (const auto& request : requests) {
@@ -96,8 +109,10 @@ async<Result<size_t>> Intake::submit(Request::Kind kind, std::vector<std::string
   co_return groups;
 }
 
-async<Result<size_t>> Intake::end_all(std::optional<CompletedBy> by, std::string prefix,
-                                      std::string except, UnitOfWork* unit) {
+async<Result<size_t>> Intake::end_all(std::optional<CompletedBy> by, const Exchange& sender,
+                                      std::string except) {
+  const std::string prefix = tenant_prefix(sender);
+  UnitOfWork* const unit = sender.unit;
   size_t groups = 0;
   std::string after;
   for (bool more = true; more;) {
@@ -105,9 +120,15 @@ async<Result<size_t>> Intake::end_all(std::optional<CompletedBy> by, std::string
     if (!keys) co_return keys.error();
     more = keys->size() >= kKeysInPage;
     if (more) after = keys->back();
-    std::erase_if(*keys,
-                  [&](const auto& key) { return key == except || !key.starts_with(prefix); });
-    Result<size_t> ended = co_await submit(Request::Kind::end, std::move(*keys), by, unit);
+    Requests requests;
+    for (const std::string& key : *keys) {
+      // A key with another prefix is that of another tenant.
+      const bool is_bare = !key.starts_with(prefix);
+      if (tenant_key(sender, key) == except || (is_bare && key.contains('/'))) continue;
+      requests.push_back(ending(key, by, sender));
+      if (!is_bare) requests.back()->former.reset();
+    }
+    Result<size_t> ended = co_await count_groups(std::move(requests), unit);
     if (!ended) co_return ended;
     groups += *ended;
   }
@@ -148,7 +169,12 @@ async<Result<bool>> Intake::attempt(const Requests& requests, std::vector<Result
                                     UnitOfWork* unit) {
   // Sorted, so that two changes cannot deadlock.
   std::map<std::string_view, size_t> places;
-  for (const auto& request : requests) places.try_emplace(request->key);
+  for (const auto& request : requests) {
+    places.try_emplace(request->key);
+    if (request->former && request->former->key.size() > durable::kKeyBytesMax)
+      request->former.reset();
+    if (request->former) places.try_emplace(request->former->key);
+  }
   std::vector<std::string> keys;
   for (auto& [key, place] : places) {
     place = keys.size();
@@ -162,14 +188,21 @@ async<Result<bool>> Intake::attempt(const Requests& requests, std::vector<Result
   std::map<size_t, Merged> merged;
   results.reserve(requests.size());
   for (const auto& request : requests) {
-    const size_t at = places[request->key];
+    size_t at = places[request->key];
+    if (request->former && ledger.head(places[request->former->key]).size > 0) {
+      const size_t former = places[request->former->key];
+      const Result<bool> owned =
+          co_await owns_group(*request->former, *update, ledger.head(former));
+      if (!owned) co_return owned.error();
+      if (*owned) at = former;
+    }
     const bool merges = trial_ == Trial::group && request->kind == Request::Kind::add;
     if (merges && !merged.contains(at)) {
       const Result<void> loaded = co_await load(*update, ledger.head(at), merged[at]);
       if (!loaded) co_return loaded.error();
     }
     results.push_back(apply(*request, ledger, at, merges ? &merged[at] : nullptr));
-    if (trial_ == Trial::group && ledger.head(at).size == 0) forget(request->key);
+    if (trial_ == Trial::group && ledger.head(at).size == 0) forget(ledger.head(at).key);
   }
   GroupChanges changes = ledger.finish();
   for (auto& [at, one] : merged) one.head = changes.heads[at];
@@ -181,6 +214,14 @@ async<Result<bool>> Intake::attempt(const Requests& requests, std::vector<Result
   const auto report = [this, summary] { committed_(summary); };
   unit ? unit->on_commit(report) : report();
   co_return true;
+}
+
+async<Result<bool>> Intake::owns_group(const FormerKey& former, durable::GroupUpdate& update,
+                                       const GroupHead& head) {
+  const Result<std::vector<std::string>> members = co_await update.members(head.id, 0);
+  if (!members) co_return members.error();
+  const Result<Exchange> first = durable::restore_message(members->empty() ? "" : members->front());
+  co_return first&& former.owns(&*first);
 }
 
 async<Result<void>> Intake::load(durable::GroupUpdate& update, const GroupHead& head,
@@ -234,7 +275,8 @@ Result<void> Intake::apply(Request& request, GroupLedger& ledger, size_t at, Mer
       return {};
     }
     if (!done) return done;
-    done = o_.judge(o_.eager ? *part : content.exchange(), request.key, size + 1, scope_, arrival);
+    done = o_.judge(o_.eager ? *part : content.exchange(), ledger.head(at).key, size + 1, scope_,
+                    arrival);
     if (!done) content.undo(o_.merge);
     if (!done) return done;
     Properties& properties = content.exchange().properties;

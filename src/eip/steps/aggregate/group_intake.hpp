@@ -24,8 +24,9 @@ class Intake {
     std::string key;
     std::string message = {};
     milliseconds timeout{0};
-    std::optional<CompletedBy> by = {};  // of `end`; none discards
-    bool one_of_many = false;            // further requests of its transaction can follow
+    std::optional<CompletedBy> by = {};    // of `end`; none discards
+    bool one_of_many = false;              // further requests of its transaction can follow
+    std::optional<FormerKey> former = {};  // an open group of the tenant under it takes the request
     Result<void> result = {};
     bool had_group = false;
     bool completes_all = false;  // the strategy has asked for it
@@ -45,11 +46,16 @@ class Intake {
 
   // Applies the requests in order and sets their results.
   async<> submit(Requests requests, UnitOfWork* unit);
-  // These two return how many of the keys had an open group.
+  // A request to end the group of a key, as the route of `sender` has written it.
+  static std::shared_ptr<Request> ending(const std::string& key, std::optional<CompletedBy> by,
+                                         const Exchange& sender);
+  // These three return how many of the keys had an open group.
   async<Result<size_t>> submit(Request::Kind kind, std::vector<std::string> keys,
                                std::optional<CompletedBy> by, UnitOfWork* unit);
-  async<Result<size_t>> end_all(std::optional<CompletedBy> by, std::string prefix,
-                                std::string except, UnitOfWork* unit);
+  async<Result<size_t>> count_groups(Requests requests, UnitOfWork* unit);
+  // The groups of the tenant of `sender`, and without one all.
+  async<Result<size_t>> end_all(std::optional<CompletedBy> by, const Exchange& sender,
+                                std::string except);
 
   size_t open_groups = 0;  // as last counted, with the own changes since
 
@@ -71,6 +77,8 @@ class Intake {
   async<> write(Requests requests, UnitOfWork* unit);
   async<Result<bool>> attempt(const Requests& requests, std::vector<Result<void>>& results,
                               UnitOfWork* unit);
+  static async<Result<bool>> owns_group(const FormerKey& former, durable::GroupUpdate& update,
+                                        const GroupHead& head);
   GroupLedger::Facts facts_at(int64_t now);
   async<Result<void>> load(durable::GroupUpdate& update, const GroupHead& head, Merged& merged);
   Result<void> apply(Request& request, GroupLedger& ledger, size_t at, Merged* merged);

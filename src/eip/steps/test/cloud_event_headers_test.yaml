@@ -1,4 +1,4 @@
-properties: { drom.strict: "0.5" }
+failOnWarning: true
 inline: |
   - from: { uri: "direct:unset", steps: [transformDataType: { toType: "http:application-cloudevents" }] }
   - from: { uri: "direct:on", steps: [transformDataType: { toType: "http:application-cloudevents", percentEncode: true }] }

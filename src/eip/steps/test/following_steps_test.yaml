@@ -1,4 +1,4 @@
-properties: { drom.strict: "0.4" }
+failOnWarning: true
 inline: |
   - beans:
       - { name: db, type: drom.sqlite, properties: { file: "{{test.dir}}/a.db" } }

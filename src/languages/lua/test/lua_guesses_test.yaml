@@ -1,4 +1,4 @@
-properties: { drom.strict: "0.4" }
+failOnWarning: true
 inline: |
   - from: { uri: "direct:condition", steps: [validate: { lua: "body.n" }] }
   - from: { uri: "direct:forgotten", steps: [setBody: { lua: "body.n = 2" }] }

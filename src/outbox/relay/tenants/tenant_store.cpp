@@ -353,9 +353,10 @@ Result<Exchange> TenantStore::restore(RelayRow row) const {
   for (const char* const name : {"tenant", "outbox.tenant"})
     out->message.headers.set(name, served->second->tenant->name);
   if (options_.tenants.own_keys)
-    set_tenant(*out, std::make_shared<OwnTenant>(
-                         OwnTenant{served->second->tenant->place,
-                                   options_.tenants.own_sql ? s_.database.name() : ""}));
+    set_tenant(
+        *out, std::make_shared<OwnTenant>(OwnTenant{
+                  served->second->tenant->place, options_.tenants.own_sql ? s_.database.name() : "",
+                  tenants_.all().size() == 1}));
   return out;
 }
 

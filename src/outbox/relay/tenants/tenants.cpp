@@ -53,27 +53,51 @@ TenantPtr Tenants::make(const std::string& place) {
   return out;
 }
 
-async<Result<void>> Tenants::refresh() {
+async<Result<Tenants::Names>> Tenants::list() const {
   const TenantOptions& which = options_.tenants;
   sql::Command list{which.query, {}, true};
   if (list.sql.empty())
     list = {(which.databases && sql_.databases ? sql_.databases : sql_.schemas)(), {}};
   const Result<sql::Rows> rows = co_await database_.run(std::move(list));
-  unlisted_ = rows ? "" : "the tenants cannot be listed: " + rows.error().what;
-  if (!rows) co_return Error(ErrorKind::transient, unlisted_, rows.error().hint);
-  std::map<std::string, TenantPtr> listed;
+  if (!rows)
+    co_return Error(ErrorKind::transient, "the tenants cannot be listed: " + rows.error().what,
+                    rows.error().hint);
+  Names out;
   for (const List& row : rows->rows) {
     const std::string place = row.empty() ? "" : row[0].to_text();
     const bool matches =
         !which.query.empty() || ::fnmatch(which.pattern.c_str(), place.c_str(), 0) == 0;
-    if (place.empty() || !matches || listed.contains(place) || (only && !only->contains(place)))
-      continue;
+    if (place.empty() || !matches || (only && !only->contains(place))) continue;
+    out.emplace_back(place, row.size() > 1 && !row[1].is_null() ? row[1].to_text() : place);
+  }
+  co_return out;
+}
+
+async<Result<std::vector<std::string>>> Tenants::places(bool anew) const {
+  std::vector<std::string> out;
+  if (!anew) {
+    for (const auto& [place, tenant] : all_) out.push_back(place);
+    co_return out;
+  }
+  const Result<Names> names = co_await list();
+  if (!names) co_return names.error();
+  for (const auto& [place, name] : *names) out.push_back(place);
+  co_return out;
+}
+
+async<Result<void>> Tenants::refresh() {
+  const Result<Names> names = co_await list();
+  unlisted_ = names ? "" : names.error().what;
+  if (!names) co_return names.error();
+  std::map<std::string, TenantPtr> listed;
+  for (const auto& [place, name] : *names) {
+    if (listed.contains(place)) continue;
     auto known = all_.extract(place);
     const TenantPtr& tenant = listed[place] = known ? known.mapped() : make(place);
-    tenant->name = row.size() > 1 && !row[1].is_null() ? row[1].to_text() : place;
+    tenant->name = name;
   }
   for (const auto& [place, gone] : std::exchange(all_, std::move(listed))) gone->removed = true;
-  if (which.databases && sql_.wanted) co_await leave_wanted();
+  if (options_.tenants.databases && sql_.wanted) co_await leave_wanted();
   co_return Result<void>();
 }
 

@@ -39,6 +39,8 @@ class Tenants {
 
   // Lists them anew, and closes the connections that are in the way. After an error the old list stays.
   async<Result<void>> refresh();
+  // As refresh() has found them, or listed `anew`, which changes nothing.
+  async<Result<std::vector<std::string>>> places(bool anew) const;
   // Asks the readable tenants, many in one statement, and reports each answer above 0. A tenant
   // whose table fails becomes unreadable. Fails only if the data source is away.
   async<Result<void>> sweep(TableQuestion question, Found found);
@@ -62,6 +64,9 @@ class Tenants {
   std::optional<std::set<std::string>> only;  // of the listed places
 
  private:
+  using Names = std::vector<std::pair<std::string, std::string>>;  // place and name
+
+  async<Result<Names>> list() const;
   async<> leave_wanted();
   TenantPtr make(const std::string& place);
   async<Result<void>> ask(std::vector<TenantPtr> some, const TableQuestion& question,

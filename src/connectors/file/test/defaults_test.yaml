@@ -1,4 +1,4 @@
-properties: { drom.defaults: "0.5", drom.strict: "0.5" }
+failOnWarning: true
 inline: |
   - from:
       uri: direct:put
