@@ -26,6 +26,14 @@ bool belongs_to_body(std::string_view name) {
 
 }  // namespace
 
+void forget_failed_status(Headers& headers) {
+  headers.erase_if([](const Headers::Entry& entry) {
+    return entry.origin == HeaderOrigin::parameter &&
+           iequals(entry.first, "CamelHttpResponseCode") &&
+           entry.second.to_int().value_or(0) >= 400;
+  });
+}
+
 std::vector<OptionSpec> PassedHeaders::options() {
   return {
       {.name = "forwardHeaders",

@@ -7,6 +7,10 @@
 
 namespace drom {
 
+// For a step that gives the message the document of another system. That is no error response, so
+// it must not get the status of an earlier call that has failed.
+void forget_failed_status(Headers& headers);
+
 class PassedHeaders {
  public:
   // The options forwardHeaders and returnHeaders of a target.

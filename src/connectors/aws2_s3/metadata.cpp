@@ -8,6 +8,7 @@
 #include "broker/message.hpp"
 #include "model/spare_headers.hpp"
 #include "net/http/wire/http_text.hpp"
+#include "spi/passed_headers.hpp"
 
 namespace drom::s3 {
 namespace {
@@ -127,6 +128,7 @@ void describe(const ObjectInfo& object, const Dialect& dialect, Message& message
     if (!name.starts_with("drom-")) metadata.append(name, broker::text_or_bytes(value));
   set("Metadata", std::move(metadata));
   message.described = BodyMark(message.body, message.stream);
+  forget_failed_status(message.headers);
 }
 
 void receive_metadata(const Metadata& metadata, Headers& headers) {

@@ -10,6 +10,7 @@
 #include "files/file_headers.hpp"
 #include "files/media_type.hpp"
 #include "rt/files/file_source.hpp"
+#include "spi/passed_headers.hpp"
 
 namespace drom::file {
 namespace {
@@ -100,6 +101,7 @@ class FileReader final : public Producer {
     message.body = Value();
     message.stream = std::make_shared<FileSource>(lane_, std::move(found.file));
     message.described = BodyMark(message.body, message.stream);
+    forget_failed_status(message.headers);
     message.answer = true;
   }
 

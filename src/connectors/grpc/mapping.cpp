@@ -202,6 +202,7 @@ void set_body(Message& message, Value body, HeaderOrigin origin, const Options& 
   message.body = std::move(body);
   message.answer = origin == HeaderOrigin::answer;
   message.described = BodyMark(message.body, nullptr);
+  forget_failed_status(message.headers);
   if (options.format == BodyFormat::json)
     message.headers.set("Content-Type", "application/json", origin);
 }

@@ -268,6 +268,7 @@ Result<void> fill_message(Message& message, Request& request, Router::Parameters
 void write_answer(Answer& out, Message message, const AnswerRules& rules, Log& log) {
   const bool structured = message.body.is_list() || message.body.is_object();
   const bool own_body = message.has_its_own_body();
+  const std::optional<int> code = response_code(message);
   WireBody wire = to_wire_body(std::move(message.body));
   out.body = std::move(wire.body);
   out.stream = std::move(message.stream);
@@ -278,7 +279,6 @@ void write_answer(Answer& out, Message message, const AnswerRules& rules, Log& l
   const bool empty = !out.stream && out.body.raw().empty();
   const bool answers_head = message.headers.text("CamelHttpMethod") == "HEAD" &&
                             !message.headers.text("Content-Type").empty();
-  const std::optional<int> code = response_code(message);
   out.status = code.value_or(empty ? 204 : 200);
   auto* const served = code ? nullptr : dynamic_cast<file::FileSource*>(out.stream.get());
   if (served && !take_part(out, *served, message.headers)) return;

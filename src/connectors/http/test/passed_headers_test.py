@@ -1,6 +1,7 @@
 """What passes between a route's caller and the services that it calls. Argument: the program `drom`."""
 
 import random
+from pathlib import Path
 
 from amqp_peer.case import TRACE, PeerCase, body, main, route
 from http_mock import HttpMock
@@ -94,11 +95,12 @@ class Provenance(HeaderCase):
         calls = {status: self.to(str(status), throwExceptionOnFailure=False) for status in (201, 400, 404, 429, 500, 503)}
         self.serve_all({str(status): [call, {"log": "called"}] for status, call in calls.items()} | {
             "handled": [calls[404], ROWS], "chosen": [calls[500], header("CamelHttpResponseCode", 502)],
+            "file": [calls[404], {"to": f"file:{Path(__file__).parent}?operation=read&fileName={Path(__file__).name}"}],
             "again": [calls[500], calls[201]], "stopped": [calls[503], {"stop": {}}]})
         for status in calls:
             got, headers, text = self.call(str(status))
             self.assertEqual((got, text, "X-Rate" in headers), (200 if status < 400 else status, b'{"from":"service"}', False))
-        self.assertEqual([self.call(path)[0] for path in ("handled", "chosen", "again", "stopped")], [200, 502, 200, 503])
+        self.assertEqual([self.call(path)[0] for path in ("handled", "chosen", "file", "again", "stopped")], [200, 502, 200, 200, 503])
         self.assert_quiet()
 
 
