@@ -127,10 +127,7 @@ TEST_F(TypedEvents, AHandlerSkipsRepeatsAndRefusesWhatItCannotRead) {
 }
 
 TEST_F(TypedEvents, TheStepsBehindAHandlerGetTheEvent) {
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"  // programs for 0.4.0 can return a value
-  from("in").handle("inbox", [](const Placed&) { return Paid{900}; });
-#pragma GCC diagnostic pop
+  from("in").handle("inbox", [](const Placed&) { return Paid{900}; }, [](Steps&) {});
   EXPECT_EQ(send("in", Value::of(Placed{7}), {{"eventType", "placed"}, {"eventId", "a"}}),
             R"({"id":7})");
 }

@@ -238,8 +238,6 @@ constexpr ErrorCode kCodes[] = {
      "In `simple`, `and` does not bind more tightly than an `or` before it."},
     {"E0823", "mixed-tenants",
      "The messages of all tenants meet one key of a saga, timer, group or inbox."},
-    {"E0824", "text-or-document",
-     "A `json` or `jsonb` payload gives one result as a document, and another as its text."},
     {"E0825", "overtaking-rows",
      "Captured changes of different rows can overtake each other on their way into tables."},
     {"E0826", "changed-value", "A value that the route only copies does not arrive as it was."},

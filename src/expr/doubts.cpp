@@ -200,12 +200,6 @@ bool selects_by_filter(std::string_view text) {
          text.find("].", text.find("==", text.find("[?"))) != std::string_view::npos;
 }
 
-Doubt text_or_document() {
-  return {Guess::text_or_document,
-          "the payload gives one result as a JSON document, and another as its text",
-          "write jsonPayload=text or jsonPayload=document at the outbox"};
-}
-
 Doubt filtered_list() {
   return {
       Guess::mixed_kinds, "a filter of JSONPath gives a list, also for one match or none",

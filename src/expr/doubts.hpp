@@ -30,8 +30,6 @@ bool misorders_times(std::string_view a, std::string_view b);
 std::optional<Doubt> doubt_of_truth(const Value& value);
 // For a value that is read as the milliseconds since 1970.
 std::optional<Doubt> doubt_of_milliseconds(const Value& value);
-// For a document that gives another result than the text for which it stands.
-Doubt text_or_document();
 // For a value whose items are counted, or cut at its commas.
 std::optional<Doubt> doubt_of_items(const Value& value);
 

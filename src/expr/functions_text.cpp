@@ -1,6 +1,5 @@
 #include <algorithm>
 
-#include "base/document_text.hpp"
 #include "drom/base/json.hpp"
 #include "expr/compare.hpp"
 #include "expr/functions.hpp"
@@ -248,11 +247,7 @@ Result<Operand> contains(const Call& c) {
   if (!whole) return whole.error();
   const Result<Operand> part = c.value(c.size() - 1);
   if (!part) return part.error();
-  const bool found = contains_value(whole->get(), part->get(), true);
-  if (found || !whole->get().stands_for_text() ||
-      !contains_value(document_text(whole->get()), part->get(), true))
-    return Operand(Value(found));
-  return c.frame().despite(text_or_document(), Operand(Value(true)));
+  return Operand(Value(contains_value(whole->get(), part->get(), true)));
 }
 
 // Bytes, not characters: the size of the payload.

@@ -30,7 +30,6 @@ constexpr GuessRule kGuessRules[] = {
     {"E0821", "no-effect", kUncertain},
     {"E0822", "operator-order"},
     {"E0823", "mixed-tenants"},
-    {"E0824", "text-or-document", kUncertain},
     {"E0825", "overtaking-rows"},
     {"E0826", "changed-value", kUncertain},
     {"E0827", "dropped-property", kUncertain},

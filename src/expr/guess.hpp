@@ -33,7 +33,6 @@ enum class Guess : uint8_t {
   no_effect,
   operator_order,
   mixed_tenants,
-  text_or_document,
   overtaking_rows,
   changed_value,
   dropped_property,

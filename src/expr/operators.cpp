@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/document_text.hpp"
 #include "expr/compare.hpp"
 #include "expr/convert.hpp"
 #include "expr/regex.hpp"
@@ -123,10 +122,6 @@ class Comparison final : public Node {
     const Result<Operand> right = right_->evaluate(frame);
     if (!right) return right.error();
     Result<bool> answer = decide(frame, left->get(), right->get());
-    if (left->get().stands_for_text() && answer && !*answer) [[unlikely]] {
-      const Result<bool> of_text = decide(frame, document_text(left->get()), right->get());
-      if (of_text && *of_text) answer = frame.despite(text_or_document(), true);
-    }
     if (!answer) return answer;
     return *answer != name_.negated;
   }

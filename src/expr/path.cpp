@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/document_text.hpp"
 #include "base/json_rules.hpp"
 #include "base/text.hpp"
 #include "expr/methods.hpp"
@@ -176,19 +175,9 @@ class Follower {
       arguments.push_back(std::move(*argument).take());
     }
     Result<Value> out = method.call(value_.get(), arguments);
-    if (value_->stands_for_text() && out) out = beside_text(method, arguments, std::move(*out));
     if (!out) return std::move(out.error());
     if (!frame_.spend(weight_of(*out))) return over_budget();
     return Operand(std::move(*out));
-  }
-
-  // As with operators, a test also holds if it does for the text. Another number is only reported.
-  Result<Value> beside_text(const Method& method, const std::vector<Value>& arguments, Value out) {
-    const bool is_false = out == Value(false);
-    if (!is_false && (!out.is_number() || method.name == "size")) return out;
-    const Result<Value> of_text = method.call(document_text(value_.get()), arguments);
-    if (!of_text || *of_text == out) return out;
-    return frame_.despite(text_or_document(), is_false ? *of_text : out);
   }
 
   static std::string describe(const PathStep& step) {

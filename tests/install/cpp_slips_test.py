@@ -26,7 +26,7 @@ class Clang(unittest.TestCase):
     compiler = CLANG
     all_errors = ("-ferror-limit=0",)
 
-    def test_a_slip_of_an_earlier_release_compiles_with_a_warning(self):
+    def test_a_right_call_is_silent_and_an_unread_result_gets_a_warning(self):
         slips = [slip for slip in SLIPS if not slip[0].startswith("error:")]
         done = compile_lines(self.compiler, [line for _, line in slips])
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -35,15 +35,7 @@ class Clang(unittest.TestCase):
             with self.subTest(line):
                 self.assertRegex(said, words or "^$")
 
-    def test_a_macro_makes_the_names_of_functions_those_of_std_functions(self):
-        done = compile_lines(self.compiler, [
-            "std::vector<std::function<void(Exchange&)>> own(1); std::vector<ProcessFunction>& all = own; r.process(all[0]);",
-            "std::function<void(Steps&)> own; Steps::Block& block = own; r.loop(constant(1), block).process([](int n) { return n; });",
-            "std::function<void(SagaSteps&)> own; SagaSteps::Block& block = own; named_saga(r, \"a\", body(), block);",
-        ], "-DDROM_STD_FUNCTIONS")
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
-
-    def test_another_slip_does_not_compile(self):
+    def test_a_slip_does_not_compile(self):
         slips = [slip for slip in SLIPS if slip[0].startswith("error:")]
         said = compile_lines(self.compiler, [line for _, line in slips], *self.all_errors).stderr
         for number, (words, line) in enumerate(slips, 1):

@@ -134,26 +134,16 @@ class Payload(Case):
         return [{"choice": {"when": [{"simple": test, "steps": [{"setBody": {"constant": "yes"}}]}],
                             "otherwise": {"steps": [{"setBody": {"constant": "no"}}]}}}]
 
-    def test_a_test_holds_if_it_does_for_the_document_or_its_text(self):
-        tests = ["${body} contains 'express'", "${body} ~~ 'EXPRESS'", "${body} regex '.*1, 2.*'", "${body.contains('express')}",
-                 "${contains(express)}", "${body} contains 'ship'", "${body[n]} contains 2"]
-        fails = ["${body} !contains 'express'", "${body} contains 'post'", "${body[n]} contains ','"]
-        said, log = self.results([*map(self.holds, tests + fails), [{"unmarshal": {"json": {}}}, *self.holds(tests[0])]],
-                                 "", "-D", "drom.strict=0.4")
-        self.assertEqual(said, ["yes"] * len(tests) + ["no"] * (len(fails) + 1))
-        self.assertEqual(len(re.findall(r"warning .* E0824 ", log)), 6, log)
-
-    def test_the_option_chooses_one_reading_without_a_warning(self):
-        for reading, expected in ("document", "no"), ("text", "yes"):
+    def test_the_payload_is_a_document_or_by_the_option_a_text(self):
+        tests = ["${body} contains 'express'", "${contains(express)}", "${body} contains 'ship'"]
+        for options, expected in ("", ["no", "no", "yes"]), ("&jsonPayload=text", ["yes"] * 3):
             self.setUp()
-            said, log = self.results([self.holds("${body} contains 'express'")], "&jsonPayload=" + reading)
-            self.assertEqual((said, "E0824" in log), ([expected], False))
+            self.assertEqual(self.results(list(map(self.holds, tests)), options)[0], expected)
 
     def test_a_format_for_bytes_takes_the_text(self):
         encode = {"marshal": {"base64": {"lineLength": 0}}}
-        (plain, packed, document), _ = self.results([[encode], [{"marshal": {"gzipDeflater": {}}}, encode], [{"marshal": {"json": {}}}]])
+        (plain, packed), _ = self.results([[encode], [{"marshal": {"gzipDeflater": {}}}, encode]], "&jsonPayload=text")
         self.assertEqual([base64.b64decode(plain).decode(), gzip.decompress(base64.b64decode(packed)).decode()], [self.TEXT] * 2)
-        self.assertEqual(json.loads(document), json.loads(self.TEXT))
 
 
 class MarkedRows(Case):

@@ -68,15 +68,10 @@ class Callback<R(Arguments...)> : public std::function<R(Arguments...)> {
   Callback(F given) : Base(checked(std::move(given))) {}
   template <class F, class T = CheckedResult<F, Arguments...>>
     requires(std::is_void_v<R> && !kFits<T>)
-  [[deprecated(
-      "what this function returns is dropped, and a coroutine never runs: return void or Result<void>")]]
-  Callback(F given)
-      : Base(checked(std::move(given))) {}
+  Callback(F) = delete;  // its result is dropped, and a coroutine never runs: return Result<void>
   template <class F, class T = CheckedResult<F, Arguments...>>
     requires kThreeWay<T>
-  [[deprecated("every number but 0 counts as less: return a bool")]]
-  Callback(F given)
-      : Base(checked(std::move(given))) {}
+  Callback(F) = delete;  // every number but 0 counts as less: return a bool
 
  private:
   template <class F>
@@ -90,15 +85,5 @@ class Callback<R(Arguments...)> : public std::function<R(Arguments...)> {
   }
 };
 // NOLINTEND(google-explicit-constructor)
-
-// The type behind a public name for a function that was a std::function up to 0.3.0. The library's
-// own declarations do not use such a name, so each source file of a program can choose.
-#ifdef DROM_STD_FUNCTIONS
-template <class Checked, class Signature>
-using PublicFunction = std::function<Signature>;
-#else
-template <class Checked, class Signature>
-using PublicFunction = Checked;
-#endif
 
 }  // namespace drom::cpp_detail

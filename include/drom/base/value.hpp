@@ -88,12 +88,9 @@ class Value {
   Value(T* v) : Value(v ? *v : Value()) {}
   template <class T>
     requires(!std::same_as<const T, const Value> && !std::same_as<const T, const char>)
-  [[deprecated("this pointer becomes true or false: write *pointer, or pointer != nullptr")]] Value(
-      T* v)
-      : Value(v != nullptr) {}
+  Value(T*) = delete;  // a pointer becomes a Boolean: write *pointer, or pointer != nullptr
   template <std::same_as<char> C>
-  [[deprecated("a char becomes its number: write a string, or an int")]] Value(C v)
-      : Value(int{v}) {}
+  Value(C) = delete;  // a char becomes its number: write a string, or an int
   // NOLINTEND(google-explicit-constructor)
   // A time that a database holds more exactly. Only that driver reads `detail`, to find the row again.
   Value(WallTime v, uint8_t detail) : time_(v), tag_(Kind::time), detail_(detail) {}
@@ -148,12 +145,6 @@ class Value {
   uint8_t time_detail() const { return tag_ == Kind::time ? detail_ : 0; }
   const List* as_list() const;
   const Object* as_object() const;
-  // True for a document that its source has parsed without being asked, and for its copies. What
-  // needs a text takes it as its JSON text.
-  bool stands_for_text() const { return is_one_of(kTrees) && detail_ != 0; }
-  void set_stands_for_text(bool on) {
-    if (is_one_of(kTrees)) detail_ = on ? 1 : 0;
-  }
   // What a text, a Boolean or null was before it got this kind. Copies and stored forms keep it, so
   // that a database can be given the original, or the change can be reported.
   enum class Former : uint8_t { same = 0, json_value = 2, bytes = 3 };

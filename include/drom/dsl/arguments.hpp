@@ -20,18 +20,10 @@ class Expr {
     spec_.text = std::move(text);
     spec_.options = options;
   }
-  template <class F>
-    requires(!cpp_detail::OtherPointer<cpp_detail::Evaluated<const F>>)
+  template <class F, class = cpp_detail::Evaluated<const F>>
   Expr(F function)  // NOLINT: implicit, so that a lambda reads like an expression
       : Expr("native", "") {
     spec_.native = drom::make_expression(std::move(function));
-  }
-  template <class F>
-    requires cpp_detail::OtherPointer<cpp_detail::Evaluated<const F>>
-  [[deprecated("this pointer becomes true or false: return *pointer, or pointer != nullptr")]]
-  Expr(F function)  // NOLINT: implicit
-      : Expr("native", "") {
-    spec_.native = cpp_detail::expression_of(cpp_detail::by_use(std::move(function)));
   }
   const ExpressionSpec& spec() const { return spec_; }
 
@@ -50,9 +42,7 @@ Expr constant(N number) {
   return [value = Value(static_cast<Kept>(number))](const Exchange&) { return value; };
 }
 template <std::same_as<char> C>
-[[deprecated("a char becomes its number: write a string, or an int")]] Expr constant(C letter) {
-  return constant(int64_t{letter});
-}
+Expr constant(C) = delete;  // a char becomes its number: write a string, or an int
 Expr jsonpath(std::string path);
 Expr header(std::string name);
 Expr exchange_property(std::string name);
@@ -70,8 +60,7 @@ struct Switch {
   Switch(const char* written) : text(written ? written : "false") {}
   template <std::convertible_to<bool> T>
     requires std::invocable<const T&, const Exchange&>
-  [[deprecated("this option takes no predicate, so the function means true")]] Switch(const T&)
-      : text("true") {}
+  Switch(const T&) = delete;  // this option takes no predicate
 
   std::string text;
 };

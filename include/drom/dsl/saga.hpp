@@ -15,7 +15,7 @@ namespace drom {
 class SagaSteps {
  public:
   using Body = cpp_detail::Callback<void(SagaSteps&)>;
-  using Block = cpp_detail::PublicFunction<Body, void(SagaSteps&)>;  // the name for programs
+  using Block = Body;  // the name for programs
   explicit SagaSteps(Steps& steps) : steps_(steps) {}
 
   SagaSteps& step(const cpp_detail::PlacedText& name, const std::string& action,

@@ -54,11 +54,6 @@ class Steps {
 
   Steps& to(Text uri, Named parameters = {}, Here here = Here::current());
   Steps& to(const EndpointBuilder& endpoint, Here here = Here::current());
-  // For a pointer to this member. It is a template so that a call with a literal is not ambiguous.
-  template <class = void>
-  Steps& to(std::string uri, Named parameters, Here here) {
-    return to(Text(std::move(uri), here), parameters, here);
-  }
   Steps& to_d(Text uri, Here here = Here::current());
   Steps& wire_tap(Text uri, Here here = Here::current());
   Steps& set_body(Expr expression, Here here = Here::current());
@@ -150,7 +145,7 @@ class Steps {
   Steps& throttle(const Expr& expression, Here here = Here::current());
   Steps& poll(std::string uri, Here here = Here::current());
   using Body = cpp_detail::Callback<void(Steps&)>;
-  using Block = cpp_detail::PublicFunction<Body, void(Steps&)>;  // the name for programs
+  using Block = Body;  // the name for programs
   Steps& aggregate(const Expr& correlation, Text strategy, const Body& body,
                    Here here = Here::current());
   Steps& aggregate(const Expr& correlation, Merge function, const Body& body,
@@ -201,11 +196,7 @@ class Steps {
   }
   template <class F>
     requires(!std::is_void_v<typename cpp_detail::TypesOf<F>::type::TypedOutput>)
-  [[deprecated(
-      "the value that this handler returns is dropped, and the event counts as handled: return void or Result<void>")]]
-  Steps& handle(Text inbox, F handler, cpp_detail::CallSite site = Here::current()) {
-    return handle(std::move(inbox), std::move(handler), Body(), site.here);
-  }
+  Steps& handle(Text, F) = delete;  // its result is dropped: return void or Result<void>
 
   // Sets the id or another option of the most recently added step.
   Steps& id(std::string name);

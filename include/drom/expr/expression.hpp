@@ -116,6 +116,8 @@ UsedFunction by_use(F function) {
   return [own = std::move(function)](const Exchange& exchange,
                                      [[maybe_unused]] ExpressionUse use) mutable -> Value {
     using T = Evaluated<F>;
+    static_assert(!OtherPointer<T>,
+                  "a pointer becomes a Boolean: return *pointer, or pointer != nullptr");
     if constexpr (std::is_void_v<T>) {
       static_assert(Fallible<std::invoke_result_t<F&, const Exchange&>>,
                     "an expression returns a value");
@@ -123,8 +125,6 @@ UsedFunction by_use(F function) {
       if (use == ExpressionUse::value)
         Error(ErrorKind::bug, "the expression has returned no value", "use process()").raise();
       return true;
-    } else if constexpr (OtherPointer<T>) {
-      return cpp_detail::call_checked(own, exchange) != nullptr;
     } else {
       if constexpr (std::is_arithmetic_v<T> || std::is_enum_v<T> ||
                     std::is_convertible_v<T, const Value*>)
@@ -138,16 +138,9 @@ UsedFunction by_use(F function) {
 }  // namespace cpp_detail
 
 // C++ callables as expressions. They return what Value::of() takes, or a Result of it. As a predicate, a
-// pointer or a number counts as in an `if`.
+// number or a `const Value*` counts as in an `if`.
 ExpressionPtr make_expression(std::function<Value(const Exchange&)> function);
-template <class F>
-  requires(!cpp_detail::OtherPointer<cpp_detail::Evaluated<F>>)
-ExpressionPtr make_expression(F function) {
-  return cpp_detail::expression_of(cpp_detail::by_use(std::move(function)));
-}
-template <class F>
-  requires cpp_detail::OtherPointer<cpp_detail::Evaluated<F>>
-[[deprecated("this pointer becomes true or false: return *pointer, or pointer != nullptr")]]
+template <class F, class = cpp_detail::Evaluated<F>>
 ExpressionPtr make_expression(F function) {
   return cpp_detail::expression_of(cpp_detail::by_use(std::move(function)));
 }

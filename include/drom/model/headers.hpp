@@ -40,12 +40,6 @@ class Headers {
   void append(std::string name, V&& value, HeaderOrigin origin = HeaderOrigin::route) {
     entries_.emplace_back(std::move(name), std::forward<V>(value), origin);
   }
-  template <class T>
-    requires(!std::same_as<const T, const Value> && !std::same_as<const T, const char>)
-  [[deprecated("this pointer becomes true or false: write *pointer, or pointer != nullptr")]]
-  void append(std::string name, T* value, HeaderOrigin origin = HeaderOrigin::route) {
-    append(std::move(name), value != nullptr, origin);
-  }
   // Shadows a header of the same name, which remains until the name is set or erased. A request
   // field shadowed by a parameter is therefore still forwarded to a server.
   void set_before(std::string_view name, Value value, HeaderOrigin origin);

@@ -17,8 +17,6 @@ concept CallableAs = std::is_same_v<cpp_detail::CheckedResult<F, Arguments...>, 
 namespace cpp_detail {
 template <class F>
 concept MergesBodies = std::is_convertible_v<CheckedResult<F, Value, const Exchange&>, Value>;
-template <class F>
-concept MergesToPointer = OtherPointer<CheckedResult<F, Value, const Exchange&>>;
 }  // namespace cpp_detail
 
 // NOLINTBEGIN(google-explicit-constructor)
@@ -29,14 +27,8 @@ struct Merge {
   Merge(F function) : in_place(std::move(function)) {}
   // Returns the new body. `old` is the last result; for the first part it is null.
   template <class F>
-    requires(!CallableAs<F, void, Exchange&, Exchange&> && cpp_detail::MergesBodies<F> &&
-             !cpp_detail::MergesToPointer<F>)
+    requires(!CallableAs<F, void, Exchange&, Exchange&> && cpp_detail::MergesBodies<F>)
   Merge(F function) : body(std::move(function)) {}
-  template <class F>
-    requires(!CallableAs<F, void, Exchange&, Exchange&> && cpp_detail::MergesToPointer<F>)
-  [[deprecated("this pointer becomes true or false: return *pointer, or pointer != nullptr")]]
-  Merge(F function)
-      : body(std::move(function)) {}
   // As an AggregationStrategy, which gets failed parts too.
   template <class F>
     requires(!CallableAs<F, void, Exchange&, Exchange&> && !cpp_detail::MergesBodies<F> &&

@@ -187,11 +187,7 @@ class CheckedFunction : public std::function<void(Exchange&)> {
         place{at, cpp_detail::kPlacesArguments} {}
   template <class F>
     requires(!cpp_detail::Typed<F> && cpp_detail::Dropped<cpp_detail::OutputOf<F>>)
-  [[deprecated(
-      "the value that this processor returns is dropped: use set_body() or filter(), or return Result<void>")]]
-  CheckedFunction(F own, std::source_location at = std::source_location::current())
-      : Base(cpp_detail::adapt<cpp_detail::Nowhere>(std::move(own))),
-        place{at, cpp_detail::kPlacesArguments} {}
+  CheckedFunction(F) = delete;  // its result is dropped: use set_body() or filter()
 
   // A coroutine fails the exchange here: only make_process_step() can run one.
   void operator()(Exchange& exchange) const;
@@ -222,7 +218,7 @@ concept OverType = requires { typename TypesOf<F>::type; };
 }  // namespace cpp_detail
 
 // The name for programs.
-using ProcessFunction = cpp_detail::PublicFunction<CheckedFunction, void(Exchange&)>;
+using ProcessFunction = CheckedFunction;
 
 template <WaitingFunction F>
 CheckedFunction as_process_function(F function) {

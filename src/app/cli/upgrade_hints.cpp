@@ -22,6 +22,9 @@ constexpr ReleaseChange kReleaseChanges[] = {
      "if an HTTP caller gets the unchanged body of a failed call, it gets its status too; set the header CamelHttpResponseCode for another one"},
     {"tenants=|tenantQuery=", "", "tenantScope=none", "",
      "a key that begins with its tenant and a slash does not get the tenant a second time"},
+    {" contains | !contains |~~| regex |contains(|.matches(|<base64>|<gzipDeflater>|<zipDeflater>",
+     "", "", "uri=outbox:",
+     "a json or jsonb payload is only a document; set jsonPayload=text if this step needs its text"},
 };
 
 // "<to>&uri=sql:...&pattern=InOnly"

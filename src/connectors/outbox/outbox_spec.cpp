@@ -223,10 +223,8 @@ std::vector<OptionSpec> relay_part() {
        .values = {"compare", "same", "new"}},
       {.name = "jsonPayload",
        .type = OptionType::enumeration,
-       .doc =
-           "The body of an event whose payload column has the PostgreSQL type json or jsonb. "
-           "Without the option it is the document, which also serves as its text in tests and in "
-           "formats for bytes, and for tenants the text.",
+       .doc = "The body of an event whose payload column has the PostgreSQL type json or jsonb. "
+              "Without the option it is the document, and for tenants the text.",
        .example = "text",
        .values = {"document", "text"}},
       {.name = "retryDead",

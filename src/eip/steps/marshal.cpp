@@ -1,7 +1,6 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats.
 #include <algorithm>
 
-#include "base/document_text.hpp"
 #include "eip/steps/marshal/through_variables.hpp"
 #include "eip/steps/marshal/written_rows.hpp"
 #include "model/attachment.hpp"
@@ -82,7 +81,6 @@ class Unmarshal final : public Processor {
         continue;
       }
       Value& body = exchange.message.body;
-      body.set_stands_for_text(false);
       if (!body.is_text() && !body.is_bytes() && !body.is_null() && !std::exchange(told_, true))
         scope.log.warn(scope.route, "unmarshal has read nothing: the body is a value already (" +
                                         std::string(to_string(body.kind())) +

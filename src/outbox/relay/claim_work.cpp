@@ -203,11 +203,6 @@ class ClaimWork {
     Value& payload = row.columns[kColPayload];
     if (holds_documents_ && payload.is_text())
       if (Result<Value> document = parse_json(payload.raw())) payload = std::move(*document);
-    payload.set_stands_for_text(r_.options.mode == Mode::claim && !r_.options.json_as_text);
-    if (payload.stands_for_text() && !std::exchange(told_of_documents_, true))
-      r_.log.info(r_.options.uri,
-                  "the payload column holds JSON, so the body is a document; write "
-                  "jsonPayload=text for its text");
     return outbox::restore(std::move(row));
   }
 
@@ -423,8 +418,7 @@ class ClaimWork {
   bool opened_before_ = false;
   bool warned_of_replay_ = false;
   bool holds_documents_ = false;  // of a log with a json column, as texts
-  bool told_of_documents_ = false;
-  bool numbers_return_ = false;  // of a foreign table
+  bool numbers_return_ = false;   // of a foreign table
   SteadyTime sampled_at_{};
   SteadyTime count_at_{};
   SteadyTime checked_at_{};  // the columns
