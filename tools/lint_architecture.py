@@ -18,7 +18,7 @@ TABLES = {
 }
 # The most types that the code may ask for; a row of the page can name several. Each is a way for parts to talk that
 # no signature shows. Lower a number when you remove one.
-COUNTS_MAX = {"Optional interfaces": 50, "Attachments": 58}
+COUNTS_MAX = {"Optional interfaces": 40, "Attachments": 58}
 MECHANISM = {"T", "Interface", "Wrapper"}  # in the templates that do the asking
 
 BASES = "src/spi/forwarding.hpp"

@@ -128,7 +128,7 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
   std::optional<Error> failure_;
 };
 
-class BrokerProducer final : public Producer, public KeptForm, public HasSendTraits {
+class BrokerProducer final : public Producer, public KeptForm {
  public:
   BrokerProducer(TargetParts parts, const Shard& shard)
       : queue_(std::make_shared<SendQueue>(std::move(parts), shard)) {}
@@ -136,7 +136,7 @@ class BrokerProducer final : public Producer, public KeptForm, public HasSendTra
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return queue_->parts().waits_for_commit; }
-  SendTraits send_traits() const override { return {queue_->parts().asks}; }
+  SendTraits traits() const override { return {queue_->parts().asks}; }
   void prepare_to_keep(Message& message) const override {
     if (queue_->parts().sends_items && (message.body.is_list() || message.body.is_object()))
       preserve_body(message);

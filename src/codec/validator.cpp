@@ -40,7 +40,7 @@ class Check final : public Processor {
   bool fails_on_null_;
 };
 
-class StepProducer final : public Producer, public HasSendTraits {
+class StepProducer final : public Producer {
  public:
   explicit StepProducer(Step& step) : step_(step) {}
   async<> run(Batch& batch, Scope& scope) override {
@@ -48,7 +48,7 @@ class StepProducer final : public Producer, public HasSendTraits {
     step_.plain->run(batch, scope);
   }
   bool takes_batches() const override { return true; }
-  SendTraits send_traits() const override { return {.only_rewrites = true}; }
+  SendTraits traits() const override { return {.only_rewrites = true}; }
 
  private:
   Step& step_;

@@ -10,7 +10,7 @@
 namespace drom {
 namespace {
 
-class PatternProducer final : public ForwardingProducer, public HasSendTraits {
+class PatternProducer final : public ForwardingProducer {
  public:
   PatternProducer(std::unique_ptr<Producer> inner, ExchangePattern pattern)
       : ForwardingProducer(std::move(inner)), pattern_(pattern) {}
@@ -28,8 +28,8 @@ class PatternProducer final : public ForwardingProducer, public HasSendTraits {
     return in_only() && (inner_->defers_in_transaction() || inner_->defers_when_in_only());
   }
   bool defers_when_in_only() const override { return in_only() && inner_->defers_when_in_only(); }
-  SendTraits send_traits() const override {
-    SendTraits out = send_traits_of(*inner_);
+  SendTraits traits() const override {
+    SendTraits out = inner_->traits();
     out.asks = SendTraits::Asks::no;  // the option has decided
     return out;
   }

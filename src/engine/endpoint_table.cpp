@@ -215,7 +215,7 @@ Producer* EndpointTable::producer(const std::string& uri, const std::vector<Opti
   ProducerEntry entry;
   SendMeter meter = SendMeter::of(context_, target->uri());
   meter.written_timeout = std::max(written_timeout(uri, parameters, context_.properties()),
-                                   send_traits_of(**made).written_timeout);
+                                   (*made)->traits().written_timeout);
   entry.producer = std::make_unique<TimedProducer>(std::move(*made), meter);
   entry.uri = target->uri();
   entry.runs_here = Placement::of(context_).runs_here();

@@ -10,12 +10,6 @@
 
 namespace drom {
 
-// A second interface of a DataFormat that makes a list only of a repeated name.
-class ElementFormat {
- public:
-  virtual ~ElementFormat() = default;
-};
-
 // An attachment. It recognises maps by identity, and texts by their content.
 class ElementTree {
  public:

@@ -32,7 +32,11 @@ class TimedProducer final : public ForwardingProducer {
       : ForwardingProducer(std::move(inner)), meter_(meter) {}
 
   async<> run(Batch& batch, Scope& scope) override;
-  const Durations& durations() const { return meter_.took; }
+  SendTraits traits() const override {
+    SendTraits out = inner_->traits();
+    out.durations = &meter_.took;
+    return out;
+  }
 
  private:
   SendMeter meter_;

@@ -11,7 +11,6 @@
 #include "prove/scratch_server.hpp"
 #include "rt/failpoint.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/clock_source.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/places.hpp"
 
@@ -75,16 +74,17 @@ std::optional<MockScript> Stage::mock_of(const std::vector<std::string>& spellin
 std::unique_ptr<Endpoint> Stage::replace(std::unique_ptr<Endpoint> real,
                                          const ComponentInfo& component, const Config& config,
                                          BuildContext& context) {
-  const auto* const declared = interface_of<Modelled>(*real);
+  const EndpointTraits traits = real->traits();
+  const std::optional<DeliverySemantics>& declared = traits.semantics;
   const bool local = (component.stays_in_process() || component.local);
-  if (world.trial.only_tests && (local || interface_of<ClockSource>(*real))) return real;
+  if (world.trial.only_tests && (local || traits.only_clock)) return real;
   const Probe* const computing = Places::of(context).computing;
   const StepPlace* const computed = computing ? &computing->place : nullptr;
   const ConfigSpec spec = component.spec();
   const std::optional<MockScript> mock =
       mock_of(text_test::spellings_of(*real, component, config), context);
   if (local && !declared && !component.stands_in && !mock) {
-    const bool stores = !component.stays_in_process() || interface_of<StoredSource>(*real);
+    const bool stores = !component.stays_in_process() || traits.stored;
     if (!stores) return real;
     const std::string path = component.path_is_code ? path_option(spec) : "";
     return watched(std::move(real), path.empty() ? "" : config.text(path), computed, *this,
@@ -94,7 +94,7 @@ std::unique_ptr<Endpoint> Stage::replace(std::unique_ptr<Endpoint> real,
   if (!mock) script.name = real->uri();
   Described described{real->uri(),
                       component.scheme,
-                      declared ? declared->semantics() : DeliverySemantics(),
+                      declared ? *declared : DeliverySemantics(),
                       component.message_id_headers,
                       {std::move(script), *real, component, config}};
   described.ticks = !declared && !spec.produces;

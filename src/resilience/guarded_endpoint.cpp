@@ -45,7 +45,7 @@ class SharedProducer final : public AsyncProcessor {
   bool closing_ = false;
 };
 
-class GuardedProducer final : public ForwardingProducer, public HasSendTraits {
+class GuardedProducer final : public ForwardingProducer {
  public:
   GuardedProducer(std::shared_ptr<Policy> policy, SharedProducer& shared, Guarded::Target target)
       : ForwardingProducer(shared.producer()),
@@ -58,8 +58,8 @@ class GuardedProducer final : public ForwardingProducer, public HasSendTraits {
     if (batch.size() == 1 && batch.front().running()) return guarded_.call(batch.front(), scope);
     return run_each(batch, scope);
   }
-  SendTraits send_traits() const override {
-    SendTraits out = send_traits_of(*inner_);
+  SendTraits traits() const override {
+    SendTraits out = inner_->traits();
     out.delivery_aware = out.guarded = true;
     out.written_timeout = std::max(out.written_timeout, policy_->options().written_timeout);
     return out;

@@ -1,5 +1,6 @@
 // The optional interfaces of endpoints, consumers and producers. A connector adds one as a second
-// base, and interface_of() finds it behind any wrappers. Event loop thread only.
+// base, and interface_of() finds it behind any wrappers. A mere fact is a field in traits.hpp
+// instead. Event loop thread only.
 #pragma once
 
 #include "rt/wait_list.hpp"
@@ -7,23 +8,6 @@
 #include "spi/kept_form.hpp"
 
 namespace drom {
-
-// An Endpoint whose uri() lacks the subscriber or has a host. Names are stored, so they must never
-// change.
-class NamedSource {
- public:
-  virtual ~NamedSource() = default;
-  // The source and its subscriber, without host, port, secret or tuning option.
-  virtual std::string stable_name() const = 0;
-  // False if other services can have a source of the same name.
-  virtual bool has_subscriber() const { return true; }
-};
-
-// An Endpoint that reads a table. Sources with message_id_headers count too.
-class StoredSource {
- public:
-  virtual ~StoredSource() = default;
-};
 
 // An Endpoint whose source can be read at any moment. `poll` and `pollEnrich` prefer it to the
 // consumer of a route, which follows a schedule or prefetches.
@@ -128,38 +112,6 @@ class KeptForm {
   // Rewrites the message so that the producer sends the same after it was stored.
   virtual void prepare_to_keep(Message& message) const { preserve_body(message); }
 };
-
-struct SendTraits {
-  // Whether an InOut exchange is a request. Inside `transacted`, only a request whose reply is read
-  // leaves before the commit.
-  enum class Asks : uint8_t {
-    no,
-    yes,
-    assumed,  // as yes, but no option tells of a reply, so it leaves with a warning
-    unsure,  // no option tells of a reply, and such sends usually publish: it waits, with a warning
-  };
-  Asks asks = Asks::no;
-  bool answers_caller = false;  // it sends the route's reply, which carries no trace
-  bool stands_in = false;       // for another producer, so it need not wait for a commit
-  bool delivery_aware = false;  // it asks delivery_of() (deliveries.hpp)
-  bool leaves_body = false;     // it sends the body only in a delivery
-  bool one_by_one = false;      // outside a transaction, it runs the exchanges of a batch in turn
-  bool guarded = false;         // a resilience policy can repeat or replace the send
-  bool only_rewrites = false;   // it changes or checks the message, and has no other effect
-  milliseconds written_timeout{0};  // of a bean that it uses; so long a send is no stall
-};
-
-// A Producer with other traits than the default ones.
-class HasSendTraits {
- public:
-  virtual ~HasSendTraits() = default;
-  virtual SendTraits send_traits() const = 0;
-};
-
-inline SendTraits send_traits_of(const Producer& producer) {
-  const auto* const own = interface_of<const HasSendTraits>(producer);
-  return own ? own->send_traits() : SendTraits();
-}
 
 // A Producer behind interceptSendToEndpoint. In a transaction the interceptors run at once, and
 // only the send to wrapped() waits for the commit.

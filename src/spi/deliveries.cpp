@@ -17,7 +17,7 @@ struct Mark {
 
 bool reads_store(const RouteGraph::Route& route) {
   return (route.component && !route.component->message_id_headers.empty()) ||
-         (route.endpoint && interface_of<StoredSource>(*route.endpoint));
+         (route.endpoint && route.endpoint->traits().stored);
 }
 
 // Over all ways by which a message gets to a place.

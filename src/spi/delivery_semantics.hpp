@@ -48,11 +48,4 @@ struct DeliverySemantics {
   bool answers_items = false;  // the reply is a list of items, and not the bytes of a document
 };
 
-// An optional interface of an Endpoint.
-class Modelled {
- public:
-  virtual ~Modelled() = default;
-  virtual DeliverySemantics semantics() const = 0;
-};
-
 }  // namespace drom

@@ -1,6 +1,12 @@
 #include "drom/spi/endpoint.hpp"
 
+#include "spi/traits.hpp"
+
 namespace drom {
+
+SendTraits Producer::traits() const { return {}; }
+
+EndpointTraits Endpoint::traits() const { return {}; }
 
 Result<std::unique_ptr<Consumer>> Endpoint::make_consumer() {
   return Error(ErrorKind::config, "'" + uri() + "' cannot be the source of a route");

@@ -7,6 +7,7 @@
 #include <type_traits>
 
 #include "drom/spi/endpoint.hpp"
+#include "spi/traits.hpp"
 
 namespace drom {
 
@@ -47,6 +48,7 @@ class ForwardingProducer : public Wrapper<Producer> {
   bool defers_in_transaction() const override { return inner_->defers_in_transaction(); }
   bool defers_when_in_only() const override { return inner_->defers_when_in_only(); }
   bool only_reads() const override { return inner_->only_reads(); }
+  SendTraits traits() const override { return inner_->traits(); }
 };
 
 class ForwardingConsumer : public Wrapper<Consumer> {
@@ -76,6 +78,7 @@ class ForwardingEndpoint : public Wrapper<Endpoint> {
   }
   Result<std::unique_ptr<Producer>> make_producer() override { return inner_->make_producer(); }
   Result<void> verify() const override { return inner_->verify(); }
+  EndpointTraits traits() const override { return inner_->traits(); }
 };
 
 }  // namespace drom

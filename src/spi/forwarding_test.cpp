@@ -7,11 +7,11 @@
 namespace drom {
 namespace {
 
-class PipeliningTarget final : public Producer, public HasSendTraits {
+class PipeliningTarget final : public Producer, public KeptForm {
  public:
   async<> run(Batch&, Scope&) override { co_return; }
   bool pipelines() const override { return true; }
-  SendTraits send_traits() const override { return {.stands_in = true}; }
+  SendTraits traits() const override { return {.stands_in = true}; }
   std::string data_source() const override { return "shop"; }
 };
 
@@ -33,7 +33,8 @@ TEST(Forwarding, AnOptionalInterfaceIsFoundBehindSeveralWrappers) {
   const auto target = std::make_shared<PipeliningTarget>();
   ForwardingProducer outer(std::make_unique<SequentialWrapper>(target));
   Producer& producer = outer;
-  EXPECT_EQ(interface_of<HasSendTraits>(producer), target.get());
+  EXPECT_EQ(interface_of<KeptForm>(producer), target.get());
+  EXPECT_TRUE(producer.traits().stands_in);
   EXPECT_EQ(interface_of<RemoteCall>(producer), nullptr);
 }
 

@@ -17,7 +17,4 @@ struct OnlySend {
   bool takes_message_ids = true;
 };
 
-// False if the producer is known to send only the ids that the headers have.
-bool takes_message_ids(Producer& producer);
-
 }  // namespace drom

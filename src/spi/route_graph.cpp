@@ -15,8 +15,8 @@ struct RouteOrigin {
 };
 
 RouteOrigin origin_of(const RouteGraph::Route& route) {
-  if (const NamedSource* const named = interface_of<NamedSource>(*route.endpoint))
-    return {named->stable_name(), named->has_subscriber()};
+  if (const EndpointTraits traits = route.endpoint->traits(); !traits.stable_name.empty())
+    return {traits.stable_name, traits.has_subscriber};
   const bool in_process = route.component && route.component->in_process != InProcess::no;
   return {.name = route.uri, .is_internal = route.is_inline || in_process};
 }

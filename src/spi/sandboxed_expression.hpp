@@ -25,6 +25,7 @@ class SandboxedExpression : public Expression {
 
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const final;
   bool reads_body() const final;
+  ExpressionTraits traits() const final { return {.sandboxed = true}; }
   virtual bool can_write_shared_variables() const { return false; }
 
  protected:

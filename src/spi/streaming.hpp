@@ -22,8 +22,6 @@ class CuttingFormat {
   virtual ~CuttingFormat() = default;
   // Null, on every call, if the rows are to be read at once.
   virtual std::unique_ptr<TextCutter> cutter() const = 0;
-  // True if the text of a list is the texts of its parts in a row, so that marshal can stream.
-  virtual bool writes_in_parts() const { return false; }
 };
 
 }  // namespace drom

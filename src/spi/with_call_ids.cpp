@@ -4,7 +4,6 @@
 #include "generated/header_names.hpp"
 #include "spi/forwarding.hpp"
 #include "spi/kept_form.hpp"
-#include "spi/only_send.hpp"
 #include "spi/sent_type.hpp"
 
 namespace drom {
@@ -23,7 +22,11 @@ class WithCallIds final : public ForwardingProducer, public Receiver, public Che
         message_ids_(traits.message_ids),
         stores_(traits.stores) {}
 
-  bool takes_message_ids() const { return message_ids_ || stores_ || is_third_party(); }
+  SendTraits traits() const override {
+    SendTraits out = inner_->traits();
+    out.takes_message_ids = message_ids_ || stores_ || is_third_party();
+    return out;
+  }
   Result<void> check_headers(Exchange& exchange, Scope& scope) const override {
     return has_type(exchange) ? type_.check(exchange, scope.eval()) : Result<void>();
   }
@@ -139,11 +142,6 @@ Result<std::unique_ptr<Producer>> with_call_ids(Result<std::unique_ptr<Producer>
   if (!producer) return producer;
   return std::unique_ptr<Producer>(
       std::make_unique<WithCallIds>(std::move(*producer), context, receiver, typed));
-}
-
-bool takes_message_ids(Producer& producer) {
-  const auto* const ids = interface_of<WithCallIds>(producer);
-  return !ids || ids->takes_message_ids();
 }
 
 std::string message_id(const Headers& headers) {

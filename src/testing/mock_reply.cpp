@@ -70,8 +70,8 @@ MockReply::MockReply(MockScript script, Endpoint& real, const ComponentInfo& com
   if (!typed)
     script_.headers.set("Content-Type",
                         script_.reply->is_text() ? "text/plain" : "application/json");
-  const auto* const modelled = interface_of<Modelled>(real);
-  if (script_.reply->is_list() && modelled && modelled->semantics().answers_items) return;
+  const auto semantics = real.traits().semantics;
+  if (script_.reply->is_list() && semantics && semantics->answers_items) return;
   script_.reply = received_body(Bytes(script_.reply->to_text()), "");
 }
 

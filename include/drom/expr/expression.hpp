@@ -46,6 +46,10 @@ struct EvalScope {
   std::string_view step;   // ${stepId}
 };
 
+struct ExpressionTraits {
+  bool sandboxed = false;  // it can run in a child process, and changes an exchange only at its end
+};
+
 class Expression {
  public:
   virtual ~Expression() = default;
@@ -53,6 +57,7 @@ class Expression {
   virtual Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const = 0;
   // As a predicate, by Camel's truth rules; the default evaluates and calls is_truthy().
   virtual Result<bool> matches(const Exchange& exchange, const EvalScope& scope) const;
+  virtual ExpressionTraits traits() const { return {}; }
   // False when the value is known not to depend on the body: a stream need not be read for it.
   virtual bool reads_body() const { return true; }
 

@@ -9,6 +9,12 @@ namespace drom {
 
 class Headers;
 
+struct FormatTraits {
+  bool has_elements = false;  // as XML, it makes a list only of a repeated name
+  // The text of a list is the texts of its parts in a row, so that marshal can stream.
+  bool writes_in_parts = false;
+};
+
 class DataFormat {
  public:
   virtual ~DataFormat() = default;
@@ -23,6 +29,7 @@ class DataFormat {
     return unmarshal(body);
   }
   virtual std::string_view content_type() const = 0;  // "" when the header stays as it is
+  virtual FormatTraits traits() const { return {}; }
 };
 
 }  // namespace drom

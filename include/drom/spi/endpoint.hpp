@@ -15,6 +15,9 @@
 
 namespace drom {
 
+struct EndpointTraits;  // internal to the engine
+struct SendTraits;      // internal to the engine
+
 enum class Outcome : uint8_t {
   done,      // the route succeeded, or its error was handled
   failed,    // the route ended with exchange.error set
@@ -117,6 +120,8 @@ class Producer : public AsyncProcessor {
   virtual bool defers_when_in_only() const { return false; }
   // True for a look-up, which can be repeated without any effect.
   virtual bool only_reads() const { return false; }
+  // Further facts, which the built-in connectors state.
+  virtual SendTraits traits() const;
 };
 
 class Endpoint {
@@ -133,6 +138,8 @@ class Endpoint {
   // Called once after all routes are built and before any starts. A config error (such as a name
   // without a consumer) aborts startup.
   virtual Result<void> verify() const { return {}; }
+  // Further facts, which the built-in connectors state.
+  virtual EndpointTraits traits() const;
 };
 
 }  // namespace drom

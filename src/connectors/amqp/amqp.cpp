@@ -1,33 +1,29 @@
 #include "connectors/amqp/options.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/load/usage_rules.hpp"
 #include "spi/span_names.hpp"
 #include "spi/steering.hpp"
 #include "spi/step_support.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom {
 namespace jms {
 namespace {
 
-class AmqpEndpoint final : public Endpoint,
-                           public Examined,
-                           public Modelled,
-                           public NamedSource,
-                           public EndpointSpans {
+class AmqpEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   AmqpEndpoint(EndpointOptions options, BuildContext& context)
       : options_(std::move(options)), context_(context) {}
 
   std::string uri() const override { return options_.uri; }
-  std::string stable_name() const override {
+  std::string stable_name() const {
     const Subscription& subscription = options_.source.subscription;
     if (subscription.name.empty()) return uri();
     const std::string client = subscription.global ? "" : options_.broker.connect.container + "|";
     return uri() + "?subscription=" + client + subscription.name;
   }
-  DeliverySemantics semantics() const override {
+  DeliverySemantics semantics() const {
     const bool kept = options_.destination.kind != Destination::Kind::topic ||
                       options_.source.subscription.durable;
     return {
@@ -38,6 +34,9 @@ class AmqpEndpoint final : public Endpoint,
         .channel = uri(),
         .id_header = "JMSMessageID",
         .key_header = "JMSXGroupID"};
+  }
+  EndpointTraits traits() const override {
+    return {.stable_name = stable_name(), .semantics = semantics()};
   }
   SpanFacts fixed_facts(SpanLevel level) const override {
     return messaging::facts(level, {.system = "jms",

@@ -21,7 +21,7 @@ std::string selector_for(const std::string& id) {
   return out + "'";
 }
 
-class AmqpProducer final : public Producer, public KeptForm, public HasSendTraits {
+class AmqpProducer final : public Producer, public KeptForm {
  public:
   AmqpProducer(const EndpointOptions& options, BuildContext& context)
       : options_(options),
@@ -32,7 +32,7 @@ class AmqpProducer final : public Producer, public KeptForm, public HasSendTrait
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return options_.joins; }
-  SendTraits send_traits() const override {
+  SendTraits traits() const override {
     if (options_.reply.disabled) return {};
     return {options_.reply.names_timeout ? SendTraits::Asks::yes : SendTraits::Asks::unsure};
   }

@@ -1,8 +1,8 @@
 #include "connectors/aws2_s3/endpoint.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/load/usage_rules.hpp"
 #include "spi/span_names.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::s3 {
@@ -27,8 +27,6 @@ async<> examine_bucket(std::shared_ptr<Bucket> bucket, std::string prefix, bool 
 }
 
 class BucketEndpoint final : public Endpoint,
-                             public Modelled,
-                             public NamedSource,
                              public OnDemand,
                              public Examined,
                              public EndpointSpans {
@@ -46,12 +44,8 @@ class BucketEndpoint final : public Endpoint,
                        dialect_.destination_bucket, "destinationObjectName"},
                       true);
   }
-  std::string stable_name() const override {
-    return named_with({"prefix", dialect_.only_key}, false);
-  }
-  bool has_subscriber() const override { return config_.flag("deleteAfterRead"); }
 
-  DeliverySemantics semantics() const override {
+  DeliverySemantics semantics() const {
     DeliverySemantics out;
     out.effect = is("putObject") || is("copyObject") || is("deleteObject") ? SendEffect::repeatable
                                                                            : SendEffect::none;
@@ -63,6 +57,11 @@ class BucketEndpoint final : public Endpoint,
     out.key_header = dialect_.header("MessageKey");
     out.obeyed_headers = {std::string(dialect_.key_header)};
     return out;
+  }
+  EndpointTraits traits() const override {
+    return {.stable_name = named_with({"prefix", dialect_.only_key}, false),
+            .has_subscriber = config_.flag("deleteAfterRead"),
+            .semantics = semantics()};
   }
 
   SpanFacts fixed_facts(SpanLevel level) const override {

@@ -7,6 +7,7 @@
 #include "spi/endpoint_support.hpp"
 #include "spi/load/usage_rules.hpp"
 #include "spi/option_sides.hpp"
+#include "spi/traits.hpp"
 
 namespace drom {
 namespace sqs {
@@ -138,12 +139,13 @@ class QueueEndpoint final : public AwsEndpoint {
  public:
   using AwsEndpoint::AwsEndpoint;
 
-  DeliverySemantics semantics() const override {
-    return {.in_order = address_.is_fifo(),
-            .channel = uri(),
-            .key_header = kKeyHeader,
-            .key = config_.expression("messageKey"),
-            .obeyed_headers = {std::string(kDelayHeader)}};
+  EndpointTraits traits() const override {
+    return {.stable_name = uri(),
+            .semantics = DeliverySemantics{.in_order = address_.is_fifo(),
+                                           .channel = uri(),
+                                           .key_header = kKeyHeader,
+                                           .key = config_.expression("messageKey"),
+                                           .obeyed_headers = {std::string(kDelayHeader)}}};
   }
   void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
     if (level == SpanLevel::route) notes.header(messaging::kMessageId, exchange, kMessageIdHeader);

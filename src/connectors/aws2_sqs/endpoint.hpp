@@ -3,16 +3,11 @@
 
 #include "connectors/aws2_sqs/destination.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/span_names.hpp"
 
 namespace drom::sqs {
 
-class AwsEndpoint : public Endpoint,
-                    public Examined,
-                    public Modelled,
-                    public NamedSource,
-                    public EndpointSpans {
+class AwsEndpoint : public Endpoint, public Examined, public EndpointSpans {
  public:
   AwsEndpoint(Config config, BuildContext& context, std::shared_ptr<aws::Client> client,
               Address address)
@@ -26,7 +21,6 @@ class AwsEndpoint : public Endpoint,
     return "aws2-" + service() + ":" + (address_.account.empty() ? "" : address_.account + "/") +
            address_.name;
   }
-  std::string stable_name() const final { return uri(); }
   SpanFacts fixed_facts(SpanLevel level) const final {
     SpanFacts out = messaging::facts(
         level, {.system = service() == "sqs" ? "aws_sqs" : "aws.sns", .name = address_.name});

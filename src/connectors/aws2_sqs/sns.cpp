@@ -10,6 +10,7 @@
 #include "connectors/aws2_sqs/target.hpp"
 #include "net/aws/names.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/traits.hpp"
 
 namespace drom::sqs {
 namespace {
@@ -264,10 +265,11 @@ class TopicEndpoint final : public AwsEndpoint {
  public:
   using AwsEndpoint::AwsEndpoint;
 
-  DeliverySemantics semantics() const override {
-    return {.channel = uri(),
-            .key = config_.expression("messageKey"),
-            .obeyed_headers = {"CamelAwsSns"}};
+  EndpointTraits traits() const override {
+    return {.stable_name = uri(),
+            .semantics = DeliverySemantics{.channel = uri(),
+                                           .key = config_.expression("messageKey"),
+                                           .obeyed_headers = {"CamelAwsSns"}}};
   }
   DoctorCheck check(EndpointUse use) override {
     const auto topic = std::make_shared<Topic>(client_, address_, TopicOptions());

@@ -3,13 +3,13 @@
 #include "credentials/login.hpp"
 #include "net/stream/tls.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/envelope.hpp"
 #include "spi/load/usage_rules.hpp"
 #include "spi/option_sides.hpp"
 #include "spi/span_names.hpp"
 #include "spi/steering.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom {
@@ -255,28 +255,25 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
   return out;
 }
 
-class ServiceBusEndpoint final : public Endpoint,
-                                 public Examined,
-                                 public Modelled,
-                                 public NamedSource,
-                                 public EndpointSpans {
+class ServiceBusEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   ServiceBusEndpoint(Options options, BuildContext& context)
       : options_(std::move(options)), context_(context) {}
 
   std::string uri() const override { return options_.uri; }
   std::string source() const override { return std::string(kScheme) + ":" + source_path(); }
-  std::string stable_name() const override { return source(); }
-  DeliverySemantics semantics() const override {
-    return {.source = options_.deletes ? DeliverySemantics::Source::forgets
-                                       : DeliverySemantics::Source::redelivers,
-            .in_order = options_.sessions,
-            .channel = options_.sub_queue ? "" : uri(),
-            .id_header = "amqp.servicebus.messageId",
-            .key_header = options_.sessions ? "amqp.servicebus.sessionId" : "",
-            .id = options_.config.expression("messageId"),
-            .key = options_.config.expression("sessionId"),
-            .obeyed_headers = {"CamelAzureServiceBus", "amqp.servicebus.correlationId"}};
+  EndpointTraits traits() const override {
+    return {.stable_name = source(),
+            .semantics = DeliverySemantics{
+                .source = options_.deletes ? DeliverySemantics::Source::forgets
+                                           : DeliverySemantics::Source::redelivers,
+                .in_order = options_.sessions,
+                .channel = options_.sub_queue ? "" : uri(),
+                .id_header = "amqp.servicebus.messageId",
+                .key_header = options_.sessions ? "amqp.servicebus.sessionId" : "",
+                .id = options_.config.expression("messageId"),
+                .key = options_.config.expression("sessionId"),
+                .obeyed_headers = {"CamelAzureServiceBus", "amqp.servicebus.correlationId"}}};
   }
   SpanFacts fixed_facts(SpanLevel level) const override {
     if (level == SpanLevel::send && options_.operation == Operation::cancel) return {};

@@ -2,9 +2,9 @@
 #include <set>
 
 #include "connectors/cron/cron_consumer.hpp"
-#include "spi/clock_source.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/poll_schedule.hpp"
+#include "spi/traits.hpp"
 #include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
 
@@ -20,12 +20,13 @@ struct SharedNames {
   std::set<std::pair<const sql::Database*, std::string>> taken;
 };
 
-class CronEndpoint final : public Endpoint, public ClockSource {
+class CronEndpoint final : public Endpoint {
  public:
   CronEndpoint(cron::Trigger trigger, BuildContext& context)
       : trigger_(std::move(trigger)), context_(context) {}
 
   std::string uri() const override { return trigger_.uri; }
+  EndpointTraits traits() const override { return {.only_clock = true}; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     auto& names = context_.shared<SharedNames>(std::make_shared<SharedNames>);
     if (trigger_.database && !names.taken.emplace(trigger_.database, uri()).second)

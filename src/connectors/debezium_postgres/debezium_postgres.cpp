@@ -6,10 +6,10 @@
 #include "outbox/relay/relay.hpp"
 #include "outbox/relay/standby_wait.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/load/usage_rules.hpp"
 #include "spi/step_support.hpp"
 #include "spi/test_doubles.hpp"
+#include "spi/traits.hpp"
 #include "sql/beans.hpp"
 #include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
@@ -115,11 +115,7 @@ outbox::OutboxOptions relay_options(const Config& config, const Options& options
   return out;
 }
 
-class CaptureEndpoint final : public Endpoint,
-                              public Examined,
-                              public Modelled,
-                              public StoredSource,
-                              public NamedSource {
+class CaptureEndpoint final : public Endpoint, public Examined {
  public:
   CaptureEndpoint(const Config& config, Options options, sql::Database* database,
                   BuildContext& context)
@@ -130,15 +126,17 @@ class CaptureEndpoint final : public Endpoint,
         context_(context) {}
 
   std::string uri() const override { return options_.uri; }
-  std::string stable_name() const override { return uri(); }
   DoctorCheck check(EndpointUse) override { return capture_check(context_, *database_, options_); }
 
-  DeliverySemantics semantics() const override {
+  DeliverySemantics semantics() const {
     DeliverySemantics out{.in_order = true,
                           .id_header = options_.router ? "id" : std::string(kEventId),
                           .key_header = "outbox.key"};
     if (!options_.router) out.headers = {{"CamelDebeziumOperation", "c"}};
     return out;
+  }
+  EndpointTraits traits() const override {
+    return {.stable_name = uri(), .stored = true, .semantics = semantics()};
   }
 
   Result<std::unique_ptr<Consumer>> make_consumer() override {

@@ -80,9 +80,9 @@ class GrpcConsumer final : public Consumer {
   uint64_t deliveries_ = 0;
 };
 
-class ReplyProducer final : public Producer, public HasSendTraits {
+class ReplyProducer final : public Producer {
  public:
-  SendTraits send_traits() const override { return {.answers_caller = true}; }
+  SendTraits traits() const override { return {.answers_caller = true}; }
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
       const std::shared_ptr<Caller> caller = attached<Caller>(exchange);

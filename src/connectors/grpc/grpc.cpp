@@ -3,32 +3,25 @@
 #include "connectors/grpc/ends.hpp"
 #include "connectors/grpc/status.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/span_names.hpp"
+#include "spi/traits.hpp"
 
 namespace drom::grpc {
 namespace {
 
-class GrpcEndpoint final : public Endpoint,
-                           public Examined,
-                           public Modelled,
-                           public OnDemand,
-                           public NamedSource,
-                           public EndpointSpans {
+class GrpcEndpoint final : public Endpoint, public Examined, public OnDemand, public EndpointSpans {
  public:
   GrpcEndpoint(BuildContext& context, Config config, Options options)
       : context_(context), config_(std::move(config)), options_(std::move(options)) {}
 
   std::string uri() const override { return options_.uri; }
-  DeliverySemantics semantics() const override {
-    return {.source = DeliverySemantics::Source::caller};
+  EndpointTraits traits() const override {
+    return {.stable_name = "grpc:" + options_.service.name() +
+                           (config_.has("method") ? "/" + config_.text("method") : ""),
+            .has_subscriber = false,
+            .semantics = DeliverySemantics{.source = DeliverySemantics::Source::caller}};
   }
-  std::string stable_name() const override {
-    return "grpc:" + options_.service.name() +
-           (config_.has("method") ? "/" + config_.text("method") : "");
-  }
-  bool has_subscriber() const override { return false; }
   SpanFacts fixed_facts(SpanLevel level) const override {
     const bool serves = level == SpanLevel::route;
     SpanFacts out{"grpc", serves ? SpanKind::server : SpanKind::client};

@@ -21,10 +21,10 @@
 #include "spi/call_record.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/masked_error.hpp"
 #include "spi/placement.hpp"
 #include "spi/steering.hpp"
+#include "spi/traits.hpp"
 
 namespace drom::http {
 namespace {
@@ -60,8 +60,7 @@ class HttpProducer final : public Producer,
                            public BoundedCall,
                            public Receiver,
                            public KeptForm,
-                           public RequestChecks,
-                           public HasSendTraits {
+                           public RequestChecks {
  public:
   HttpProducer(std::shared_ptr<HttpClient> client, std::shared_ptr<Lane> lane,
                ProducerOptions options, BuildContext& context)
@@ -105,7 +104,7 @@ class HttpProducer final : public Producer,
     return seen;
   }
   void prepare_to_keep(Message& message) const override { keep_steering(message.headers); }
-  SendTraits send_traits() const override {
+  SendTraits traits() const override {
     const bool gets = options_.method.empty() && options_.url.path.find('?') != std::string::npos &&
                       !options_.get_with_body && !options_.bridge && !options_.multipart &&
                       options_.upload_directory.empty();
@@ -411,13 +410,14 @@ class HttpProducer final : public Producer,
   bool told_of_gone_ = false;
 };
 
-class HttpEndpoint final : public Endpoint, public Modelled, public Examined, public EndpointSpans {
+class HttpEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   HttpEndpoint(BuildContext& context, ProducerOptions options)
       : context_(context), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
-  DeliverySemantics semantics() const override {
-    return {.answers_with_status = true, .answers_items = options_.paging != nullptr};
+  EndpointTraits traits() const override {
+    return {.semantics = DeliverySemantics{.answers_with_status = true,
+                                           .answers_items = options_.paging != nullptr}};
   }
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {

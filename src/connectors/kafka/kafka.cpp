@@ -9,11 +9,11 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/load/usage_rules.hpp"
 #include "spi/placement.hpp"
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom {
@@ -56,11 +56,7 @@ void place_transactions(const Config& config, const ConnectionFactory* factory,
   Placement::of(context).pin("Kafka transactions");
 }
 
-class KafkaEndpoint final : public Endpoint,
-                            public Examined,
-                            public Modelled,
-                            public NamedSource,
-                            public EndpointSpans {
+class KafkaEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   KafkaEndpoint(const Config& config, const ConnectionFactory* factory, std::string uri,
                 BuildContext& context, Shared shared)
@@ -71,11 +67,11 @@ class KafkaEndpoint final : public Endpoint,
         shared_(std::move(shared)) {}
 
   std::string uri() const override { return uri_; }
-  std::string stable_name() const override {
+  std::string stable_name() const {
     const Result<Options> options = read_options(config_, factory_, Role::source);
     return uri_ + "?groupId=" + (options ? options->group : "");
   }
-  DeliverySemantics semantics() const override {
+  DeliverySemantics semantics() const {
     const Result<Options> target = read_options(config_, factory_, Role::target);
     return {.in_order = config_.flag("breakOnFirstError"),
             .lists = config_.flag("batching"),
@@ -86,6 +82,9 @@ class KafkaEndpoint final : public Endpoint,
             .key = config_.expression("key"),
             .headers = {{kTopic, config_.text("topic")}, {kPartition, 0}},
             .inherited_key = inherited_key};
+  }
+  EndpointTraits traits() const override {
+    return {.stable_name = stable_name(), .semantics = semantics()};
   }
   SpanFacts fixed_facts(SpanLevel level) const override {
     const Result<Options> options =

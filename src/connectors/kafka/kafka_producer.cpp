@@ -13,7 +13,7 @@ namespace {
 // Routes have already awaited their sends; remaining records belong to abandoned exchanges.
 constexpr milliseconds kFlush{3000};
 
-class KafkaProducer final : public Producer, public KeptForm, public KeepsSendOrder {
+class KafkaProducer final : public Producer, public KeptForm {
  public:
   KafkaProducer(const Options& options, std::shared_ptr<Sender> sender)
       : options_(options), sender_(std::move(sender)) {}
@@ -23,6 +23,7 @@ class KafkaProducer final : public Producer, public KeptForm, public KeepsSendOr
     co_return sender_->open();
   }
   bool pipelines() const override { return true; }
+  SendTraits traits() const override { return {.keeps_order = true}; }
   bool defers_in_transaction() const override { return options_.defers; }
   void prepare_to_keep(Message& message) const override {
     if (options_.serde || message.body.is_list()) preserve_body(message);

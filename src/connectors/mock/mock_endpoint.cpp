@@ -3,7 +3,7 @@
 #include "base/thrown.hpp"
 #include "drom/connectors/mock.hpp"
 #include "drom/spi/build_context.hpp"
-#include "spi/delivery_semantics.hpp"
+#include "spi/traits.hpp"
 
 namespace drom {
 namespace {
@@ -36,11 +36,11 @@ class MockProducer final : public Producer {
   bool transacted_;
 };
 
-class MockEndpoint final : public Endpoint, public Modelled {
+class MockEndpoint final : public Endpoint {
  public:
   MockEndpoint(Mock& mock, bool transacted) : mock_(mock), transacted_(transacted) {}
   std::string uri() const override { return "mock:" + mock_.name(); }
-  DeliverySemantics semantics() const override { return {}; }
+  EndpointTraits traits() const override { return {.semantics = DeliverySemantics{}}; }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return std::unique_ptr<Producer>(std::make_unique<MockProducer>(mock_, transacted_));
   }

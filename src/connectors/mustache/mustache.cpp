@@ -41,12 +41,12 @@ Value template_model(const Exchange& exchange) {
   return out;
 }
 
-class MustacheProducer final : public Producer, public HasSendTraits {
+class MustacheProducer final : public Producer {
  public:
   explicit MustacheProducer(mustache::Template render) : render_(std::move(render)) {}
 
   bool takes_batches() const override { return true; }
-  SendTraits send_traits() const override { return {.only_rewrites = true}; }
+  SendTraits traits() const override { return {.only_rewrites = true}; }
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
       Result<std::string> text = render_(template_model(exchange), scope.eval());

@@ -1,8 +1,8 @@
 #include "connectors/nats/jetstream.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/span_names.hpp"
+#include "spi/traits.hpp"
 
 namespace drom::nats {
 namespace {
@@ -41,23 +41,15 @@ async<> examine(Shard shard, Options options, std::shared_ptr<LazyLane> lane, En
     co_await examine_stream(*client, options, use, out);
 }
 
-class NatsEndpoint final : public Endpoint,
-                           public Modelled,
-                           public NamedSource,
-                           public Examined,
-                           public EndpointSpans {
+class NatsEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   NatsEndpoint(Config config, Options options, BuildContext& context)
       : config_(std::move(config)), o_(std::move(options)), context_(context) {}
 
   std::string uri() const override { return o_.uri; }
-  std::string stable_name() const override {
-    return "nats:" + o_.subject + (o_.group.empty() ? "" : "?group=" + o_.group);
-  }
-  bool has_subscriber() const override { return !o_.group.empty(); }
 
   // A stream forgets an id after its duplicate window, so the model drops no repeats.
-  DeliverySemantics semantics() const override {
+  DeliverySemantics semantics() const {
     DeliverySemantics out;
     // The model knows no wildcards, so a source with one takes all of its stream.
     out.channel = "nats:" + (o_.stream.empty() ? o_.subject : o_.stream);
@@ -71,6 +63,11 @@ class NatsEndpoint final : public Endpoint,
     out.key_header = "nats.messageKey";
     out.key = o_.key;
     return out;
+  }
+  EndpointTraits traits() const override {
+    return {.stable_name = "nats:" + o_.subject + (o_.group.empty() ? "" : "?group=" + o_.group),
+            .has_subscriber = !o_.group.empty(),
+            .semantics = semantics()};
   }
 
   DoctorCheck check(EndpointUse use) override {

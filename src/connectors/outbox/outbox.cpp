@@ -23,6 +23,7 @@
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
 #include "spi/test_doubles.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 #include "sql/data_source.hpp"
 
@@ -44,11 +45,7 @@ outbox::KnownOutbox known_outbox(const OutboxOptions& options) {
           options.cdc.publication};
 }
 
-class OutboxEndpoint final : public Endpoint,
-                             public Examined,
-                             public StoredSource,
-                             public NamedSource,
-                             public EndpointSpans {
+class OutboxEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   OutboxEndpoint(BuildContext& context, OutboxServices services, OutboxOptions options)
       : context_(context), services_(services), options_(std::move(options)) {
@@ -68,7 +65,7 @@ class OutboxEndpoint final : public Endpoint,
            (name.empty() ? options_.table : outbox::subscriber_table(options_.table, name)) +
            " of " + services_.database.name();
   }
-  std::string stable_name() const override { return uri(); }
+  EndpointTraits traits() const override { return {.stable_name = uri(), .stored = true}; }
   SpanFacts fixed_facts(SpanLevel level) const override {
     return messaging::facts(level, {.system = "drom.outbox",
                                     .name = options_.uri.substr(options_.uri.find(':') + 1),

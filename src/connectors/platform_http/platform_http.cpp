@@ -11,9 +11,9 @@
 #include "net/http/server/server.hpp"
 #include "net/http/wire/negotiation.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/placement.hpp"
 #include "spi/step_support.hpp"
+#include "spi/traits.hpp"
 
 namespace drom::http {
 namespace {
@@ -231,10 +231,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
   bool open_ = false;
 };
 
-class PlatformHttpEndpoint final : public Endpoint,
-                                   public Modelled,
-                                   public RouteFrame,
-                                   public RequestSpans {
+class PlatformHttpEndpoint final : public Endpoint, public RouteFrame, public RequestSpans {
  public:
   PlatformHttpEndpoint(BuildContext& context, Route route, ConsumerOptions options)
       : RequestSpans(route.path),
@@ -243,10 +240,10 @@ class PlatformHttpEndpoint final : public Endpoint,
         options_(std::move(options)) {}
 
   std::string uri() const override { return "platform-http:" + route_.path; }
-  DeliverySemantics semantics() const override {
-    return {.source = DeliverySemantics::Source::caller,
-            .keyed_calls = options_.keys != nullptr,
-            .status_of = answer_status};
+  EndpointTraits traits() const override {
+    return {.semantics = DeliverySemantics{.source = DeliverySemantics::Source::caller,
+                                           .keyed_calls = options_.keys != nullptr,
+                                           .status_of = answer_status}};
   }
 
   // Registers the route here, because the server starts before the consumers.

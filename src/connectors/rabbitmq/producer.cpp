@@ -5,14 +5,14 @@
 namespace drom::rabbitmq {
 namespace {
 
-class RabbitProducer final : public Producer, public HasSendTraits {
+class RabbitProducer final : public Producer {
  public:
   RabbitProducer(const EndpointOptions& options, Senders& senders)
       : options_(options.producer), shared_(options.sender), senders_(senders) {}
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return options_.transacted; }
-  SendTraits send_traits() const override {
+  SendTraits traits() const override {
     return {options_.names_reply ? SendTraits::Asks::yes : SendTraits::Asks::unsure};
   }
 

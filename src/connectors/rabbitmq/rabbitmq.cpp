@@ -2,20 +2,16 @@
 #include "connectors/rabbitmq/ends.hpp"
 #include "drom/spi/build_context.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/load/usage_rules.hpp"
 #include "spi/placement.hpp"
 #include "spi/span_names.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom {
 namespace {
 
-class RabbitEndpoint final : public Endpoint,
-                             public Examined,
-                             public Modelled,
-                             public NamedSource,
-                             public EndpointSpans {
+class RabbitEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   RabbitEndpoint(rabbitmq::EndpointOptions options, std::string routing_key, BuildContext& context)
       : options_(std::move(options)), routing_key_(std::move(routing_key)), context_(context) {}
@@ -26,8 +22,7 @@ class RabbitEndpoint final : public Endpoint,
     for (const std::string& queue : options_.topology.queues) out += ":" + queue;
     return out;
   }
-  std::string stable_name() const override { return source(); }
-  DeliverySemantics semantics() const override {
+  DeliverySemantics semantics() const {
     const rabbitmq::Topology& topology = options_.topology;
     DeliverySemantics out{.channel = uri(), .id_header = "rabbitmq.messageId"};
     out.id = options_.producer.message_id;
@@ -38,6 +33,9 @@ class RabbitEndpoint final : public Endpoint,
     out.headers = {{"rabbitmq.exchange", topology.exchange}};
     if (!out.subjects.empty()) out.headers.emplace_back("rabbitmq.routingKey", out.subjects[0]);
     return out;
+  }
+  EndpointTraits traits() const override {
+    return {.stable_name = source(), .semantics = semantics()};
   }
   SpanFacts fixed_facts(SpanLevel level) const override {
     const rabbitmq::Topology& topology = options_.topology;

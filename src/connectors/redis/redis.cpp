@@ -4,10 +4,10 @@
 #include "connectors/redis/message.hpp"
 #include "connectors/redis/user_script.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/option_sides.hpp"
 #include "spi/span_names.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::redis {
@@ -76,10 +76,7 @@ Error wrong_endpoint(std::string what, std::string hint) {
   return Error(ErrorKind::config, std::move(what), std::move(hint));
 }
 
-class RedisEndpoint final : public Endpoint,
-                            public Modelled,
-                            public NamedSource,
-                            public EndpointSpans {
+class RedisEndpoint final : public Endpoint, public EndpointSpans {
  public:
   RedisEndpoint(Config config, Access access, BuildContext& context)
       : config_(std::move(config)),
@@ -96,12 +93,12 @@ class RedisEndpoint final : public Endpoint,
     if (config_.given("script")) out += "/" + user_script_name(config_);
     return out;
   }
-  std::string stable_name() const override {
+  std::string stable_name() const {
     std::string out = "redis:" + config_.text("key");
     for (const std::string& channel : config_.list("channels")) out += "/" + channel;
     return config_.text("group").empty() ? out : out + "?group=" + config_.text("group");
   }
-  DeliverySemantics semantics() const override {
+  DeliverySemantics semantics() const {
     const std::string_view name = command_.name;
     const auto is = [&](std::initializer_list<std::string_view> names) {
       return std::ranges::count(names, name) > 0;
@@ -123,6 +120,9 @@ class RedisEndpoint final : public Endpoint,
     if (command_.effect == Effect::reads || command_.effect == Effect::surveys)
       out.effect = SendEffect::none;
     return out;
+  }
+  EndpointTraits traits() const override {
+    return {.stable_name = stable_name(), .semantics = semantics()};
   }
   // Streams, channels and the lists that routes consume are messaging; the rest is a database.
   SpanFacts fixed_facts(SpanLevel level) const override {

@@ -15,6 +15,7 @@
 #include "spi/option_sides.hpp"
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::seda {
@@ -180,16 +181,13 @@ class DurableProducer final : public Producer {
   bool prepared_ = false;
 };
 
-class DurableEndpoint final : public Endpoint,
-                              public StoredSource,
-                              public NamedSource,
-                              public EndpointSpans {
+class DurableEndpoint final : public Endpoint, public EndpointSpans {
  public:
   DurableEndpoint(Settings settings, Places::Place& place, BuildContext& context)
       : s_(std::move(settings)), place_(place), context_(context) {}
 
   std::string uri() const override { return s_.queue.name; }
-  std::string stable_name() const override { return uri(); }
+  EndpointTraits traits() const override { return {.stable_name = uri(), .stored = true}; }
   SpanFacts fixed_facts(SpanLevel level) const override {
     return messaging::facts(level, {"drom.seda", uri().substr(uri().find(':') + 1)});
   }

@@ -6,14 +6,14 @@
 #include "files/file_endpoint.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/load/usage_rules.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::sftp {
 namespace {
 
-class SftpEndpoint final : public Endpoint, public Examined, public Modelled, public OnDemand {
+class SftpEndpoint final : public Endpoint, public Examined, public OnDemand {
  public:
   SftpEndpoint(Options options, std::string file_name, BuildContext& context)
       : o_(std::move(options)),
@@ -43,7 +43,7 @@ class SftpEndpoint final : public Endpoint, public Examined, public Modelled, pu
     return with_call_ids(std::move(made), context_, {.endpoint = uri()}, TypeOf::nothing);
   }
 
-  DeliverySemantics semantics() const override {
+  DeliverySemantics semantics() const {
     DeliverySemantics out;
     bool adds = o_.target.exist == file::FileExist::append;
     // Such a name differs in each attempt.
@@ -54,6 +54,7 @@ class SftpEndpoint final : public Endpoint, public Examined, public Modelled, pu
     out.obeyed_headers = {"CamelFileName", "CamelOverruleFileName"};
     return out;
   }
+  EndpointTraits traits() const override { return {.semantics = semantics()}; }
 
   DoctorCheck check(EndpointUse use) override {
     return {.server = o_.source.server + o_.login.id() + o_.settings.key_file,

@@ -10,8 +10,8 @@
 #include "spi/call_record.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/traits.hpp"
 
 namespace drom::smtp {
 namespace {
@@ -132,7 +132,7 @@ async<> examine_server(SmtpOptions options, Shard shard, Findings& out) {
     out.warning(ailment::kRights, asked.result.error().what, asked.result.error().hint);
 }
 
-class SmtpEndpoint final : public Endpoint, public Modelled, public Examined {
+class SmtpEndpoint final : public Endpoint, public Examined {
  public:
   SmtpEndpoint(SmtpOptions options, BuildContext& context)
       : o_(std::move(options)), context_(context) {}
@@ -140,8 +140,8 @@ class SmtpEndpoint final : public Endpoint, public Modelled, public Examined {
   // A captured send finds its options by this name.
   std::string uri() const override { return source() + "?mail=" + o_.composer.digest(); }
   std::string source() const override { return o_.server.url(); }
-  DeliverySemantics semantics() const override {
-    return {.obeyed_headers = {"CamelMailAlternativeBody"}};
+  EndpointTraits traits() const override {
+    return {.semantics = DeliverySemantics{.obeyed_headers = {"CamelMailAlternativeBody"}}};
   }
   DoctorCheck check(EndpointUse) override {
     return {.server = o_.server.id() + o_.login.id(),

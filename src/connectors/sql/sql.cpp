@@ -19,6 +19,7 @@
 #include "spi/load/usage_rules.hpp"
 #include "spi/option_sides.hpp"
 #include "spi/span_names.hpp"
+#include "spi/traits.hpp"
 #include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
 #include "sql/table_use.hpp"
@@ -42,13 +43,13 @@ async<> unless_of_tenants(const TenantSources& tenants, std::string data_source,
 class SqlEndpoint final : public Endpoint,
                           public Examined,
                           public OnDemand,
-                          public StoredSource,
                           public sql::UsesTables,
                           public EndpointSpans {
  public:
   SqlEndpoint(BuildContext& context, SqlServices services, SqlOptions options)
       : context_(context), services_(services), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
+  EndpointTraits traits() const override { return {.stored = true}; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     is_source_ = true;
     SqlServices services = services_;

@@ -18,7 +18,7 @@
 namespace drom::sqlc {
 namespace {
 
-class SqlProducer final : public Producer, public HasSendTraits, public sql::UsesTables {
+class SqlProducer final : public Producer, public sql::UsesTables {
  public:
   SqlProducer(const SqlServices& services, const SqlOptions& options)
       : database_(services.database),
@@ -44,7 +44,7 @@ class SqlProducer final : public Producer, public HasSendTraits, public sql::Use
   }
 
   bool takes_batches() const override { return true; }
-  SendTraits send_traits() const override {
+  SendTraits traits() const override {
     const auto* const driver = dynamic_cast<const sql::Driver*>(&database_);
     return {.one_by_one = true,
             .written_timeout = driver ? driver->written_timeout : milliseconds(0)};

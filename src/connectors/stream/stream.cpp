@@ -10,10 +10,10 @@
 #include "connectors/stream/line_reader.hpp"
 #include "rt/lane.hpp"
 #include "rt/standard_streams.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/forwarding.hpp"
 #include "spi/option_sides.hpp"
+#include "spi/traits.hpp"
 
 namespace drom {
 namespace {
@@ -330,10 +330,12 @@ Result<void> check(const Config& config) {
 }
 
 // What a route prints is a log, and keeps no message.
-class Terminal final : public ForwardingEndpoint, public Modelled {
+class Terminal final : public ForwardingEndpoint {
  public:
   using ForwardingEndpoint::ForwardingEndpoint;
-  DeliverySemantics semantics() const override { return {.keeps_sends = false}; }
+  EndpointTraits traits() const override {
+    return {.semantics = DeliverySemantics{.keeps_sends = false}};
+  }
 };
 
 Result<std::unique_ptr<Endpoint>> make_stream(const Config& config, BuildContext& context) {

@@ -72,11 +72,11 @@ class StubConsumer final : public Consumer {
   bool stopped_ = false;
 };
 
-class StubProducer final : public Producer, public HasSendTraits {
+class StubProducer final : public Producer {
  public:
   StubProducer(Channel& channel, std::string uri, size_t size)
       : channel_(channel), uri_(std::move(uri)), size_(size) {}
-  SendTraits send_traits() const override { return {.stands_in = true}; }
+  SendTraits traits() const override { return {.stands_in = true}; }
 
   bool defers_in_transaction() const override { return true; }
   async<> run(Batch& batch, Scope& scope) override {

@@ -4,17 +4,19 @@
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/option_sides.hpp"
+#include "spi/traits.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom {
 namespace tables {
 namespace {
 
-class TableEndpoint final : public Endpoint, public Examined, public StoredSource {
+class TableEndpoint final : public Endpoint, public Examined {
  public:
   TableEndpoint(Config config, sql::Database& database, BuildContext& context)
       : config_(std::move(config)), database_(database), context_(context) {}
   std::string uri() const override { return "table:" + config_.text("table"); }
+  EndpointTraits traits() const override { return {.stored = true}; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     return make_source(config_, database_, context_);
   }

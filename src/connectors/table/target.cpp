@@ -65,7 +65,7 @@ struct Trip {
   std::vector<Sender> senders;  // one for each command
 };
 
-class TableTarget final : public Producer, public HasSendTraits, public sql::UsesTables {
+class TableTarget final : public Producer, public sql::UsesTables {
  public:
   TableTarget(const Config& config, sql::Database& database, BuildContext& context,
               TableNames names, ChangeReader reader, RowOptions options)
@@ -81,7 +81,7 @@ class TableTarget final : public Producer, public HasSendTraits, public sql::Use
 
   async<> close() override { return schemas_.close(); }
   bool takes_batches() const override { return true; }
-  SendTraits send_traits() const override { return {.one_by_one = true}; }
+  SendTraits traits() const override { return {.one_by_one = true}; }
   std::string data_source() const override { return database_.name(); }
   sql::TableUse table_use() const override {
     const std::string name = ascii_lower(sql::without_schema(names_.pattern));

@@ -6,8 +6,8 @@
 #include "expr/time_guess.hpp"
 #include "machines/due_work.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/clock_source.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/traits.hpp"
 
 namespace drom {
 namespace {
@@ -121,11 +121,12 @@ class TimerConsumer final : public Consumer, public KnowsDueWork {
   bool stopped_ = false;
 };
 
-class TimerEndpoint final : public Endpoint, public ClockSource {
+class TimerEndpoint final : public Endpoint {
  public:
   TimerEndpoint(TimerOptions options, BuildContext& context)
       : options_(std::move(options)), clock_(context.clock()), log_(context.log()) {}
   std::string uri() const override { return "timer:" + options_.name; }
+  EndpointTraits traits() const override { return {.only_clock = true}; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     return std::unique_ptr<Consumer>(std::make_unique<TimerConsumer>(options_, clock_, log_));
   }

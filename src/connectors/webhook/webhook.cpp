@@ -16,9 +16,9 @@
 #include "net/stream/connection.hpp"
 #include "spi/attachments/call_headers.hpp"
 #include "spi/call_id.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/load/call_sites.hpp"
 #include "spi/placement.hpp"
+#include "spi/traits.hpp"
 
 namespace drom::http {
 namespace {
@@ -159,15 +159,14 @@ class WebhookProducer final : public Producer, public Receiver, public ChecksHea
   WebhookOptions options_;
 };
 
-class WebhookEndpoint final : public Endpoint,
-                              public Modelled,
-                              public Examined,
-                              public EndpointSpans {
+class WebhookEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   WebhookEndpoint(BuildContext& context, WebhookOptions options)
       : context_(context), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
-  DeliverySemantics semantics() const override { return {.answers_with_status = true}; }
+  EndpointTraits traits() const override {
+    return {.semantics = DeliverySemantics{.answers_with_status = true}};
+  }
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);

@@ -63,12 +63,12 @@ void choose_types(Stylesheet& sheet, const std::string& rule) {
   }
 }
 
-class XsltProducer final : public Producer, public HasSendTraits {
+class XsltProducer final : public Producer {
  public:
   explicit XsltProducer(std::shared_ptr<Stylesheet> sheet) : sheet_(std::move(sheet)) {}
 
   bool takes_batches() const override { return true; }
-  SendTraits send_traits() const override { return {.only_rewrites = true}; }
+  SendTraits traits() const override { return {.only_rewrites = true}; }
   async<> run(Batch& batch, Scope& scope) override {
     std::vector<std::pair<Exchange*, Sandbox::Call>> jobs;
     for (Exchange& exchange : batch) {

@@ -124,7 +124,7 @@ class EffectReader {
     const RouteGraph::Call* const call = send_of(step);
     if (!call) return {EffectKind::unknown, &step};
     const Producer& target = *call->producer;
-    const SendTraits traits = send_traits_of(target);
+    const SendTraits traits = target.traits();
     if (traits.guarded || interface_of<const InterceptedProducer>(target))
       return {.kind = EffectKind::unknown,
               .step = &step,

@@ -100,7 +100,7 @@ std::vector<SharedSend> share_calls(std::span<const MemberSend> sends, size_t si
       continue;
     }
     const Producer& target = unwrapped(one.send->producer());
-    const bool keeps_order = dynamic_cast<const KeepsSendOrder*>(&target) != nullptr;
+    const bool keeps_order = target.traits().keeps_order;
     const std::string& key = one.send->exchange().key;
     const std::string_view step = one.send->scope().step;
     const size_t earliest = std::max({of_member, of_key[key], keeps_order ? 0 : of_step[step]});

@@ -140,7 +140,7 @@ class DynamicSend final : public AsyncProcessor {
       for (const size_t at : run.positions) addresses(batch[at], run.uri, producer);
       if (!producer) continue;
       if (!std::exchange(has_sent_, true))
-        only_send_.takes_message_ids = takes_message_ids(**producer);
+        only_send_.takes_message_ids = (*producer)->traits().takes_message_ids;
       ProducerLease timed = std::make_shared<TimedProducer>(*producer, meter_);
       if (timed->pipelines() && !timed->takes_batches()) {
         if (options_.overlap == Overlap::in_order) attach(batch[run.positions.front()], in_order_);

@@ -38,7 +38,7 @@ class Deferral final : public AsyncProcessor {
 
 SendTraits::Asks asks_for_reply(const Producer& producer, const SendOptions& options) {
   const bool open = options.reply != ReplyUse::none && !options.pattern;
-  return open ? send_traits_of(producer).asks : SendTraits::Asks::no;
+  return open ? producer.traits().asks : SendTraits::Asks::no;
 }
 
 // A stored saga keeps no pattern, and the reply to an action is the input of its next step.
@@ -75,8 +75,8 @@ bool assumes_request(const Producer& producer, const SendOptions& options) {
 // Other sources can make an exchange InOut too; the first such send then warns.
 bool source_has_caller(BuildContext& context) {
   Endpoint* const source = RouteGraph::current(context).endpoint;
-  const auto* const modelled = source ? interface_of<Modelled>(*source) : nullptr;
-  return modelled && modelled->semantics().source == DeliverySemantics::Source::caller;
+  const auto semantics = source ? source->traits().semantics : std::nullopt;
+  return semantics && semantics->source == DeliverySemantics::Source::caller;
 }
 
 bool delivers(const SendOptions& options) {
@@ -126,7 +126,7 @@ void note_written_send(Producer& producer, const Location& where, SendOptions& o
                                   kWritePattern);
     options.has_warned = true;
   }
-  const SendTraits traits = send_traits_of(producer);
+  const SendTraits traits = producer.traits();
   const bool captured =
       context.in_unit() && may_wait(producer, options) && SendTargets::of(context).keeps_sends();
   options.delivering =

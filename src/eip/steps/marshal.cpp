@@ -27,10 +27,7 @@ class Marshal final : public Processor {
  public:
   Marshal(FormatPtr format, bool allow_null, Typing typing)
       : format_(std::move(format)), allow_null_(allow_null), typing_(typing) {}
-  bool takes_streams() const override {
-    const auto* const cutting = dynamic_cast<const CuttingFormat*>(format_.get());
-    return cutting && cutting->writes_in_parts();
-  }
+  bool takes_streams() const override { return format_->traits().writes_in_parts; }
   void run(Batch& batch, Scope&) override {
     for (Exchange& exchange : batch) {
       Message& message = exchange.message;
@@ -38,7 +35,8 @@ class Marshal final : public Processor {
         message.stream = written_rows(message, *format_);
       } else if (message.body.is_null() && allow_null_) {
         continue;
-      } else if (Result<Value> text = write(message)) {
+      } else if (Result<Value> text =
+                     format_->marshal_with_headers(message.body, message.headers)) {
         message.body = std::move(*text);
       } else {
         exchange.fail(std::move(text.error()));
@@ -52,14 +50,6 @@ class Marshal final : public Processor {
   }
 
  private:
-  Result<Value> write(Message& message) const {
-    Result<Value> out = format_->marshal_with_headers(message.body, message.headers);
-    if (out || !message.body.stands_for_text()) return out;
-    Result<Value> of_text =
-        format_->marshal_with_headers(document_text(message.body), message.headers);
-    return of_text ? of_text : out;
-  }
-
   FormatPtr format_;
   bool allow_null_;
   Typing typing_;
@@ -71,7 +61,7 @@ class Unmarshal final : public Processor {
   Unmarshal(FormatPtr format, bool allow_null)
       : format_(std::move(format)),
         allow_null_(allow_null),
-        reads_elements_(dynamic_cast<const ElementFormat*>(format_.get()) != nullptr) {}
+        reads_elements_(format_->traits().has_elements) {}
   bool takes_streams() const override { return LazyRows::cutter_of(*format_) != nullptr; }
   void run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {

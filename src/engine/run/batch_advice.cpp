@@ -100,8 +100,8 @@ std::shared_ptr<BatchAdvice> BatchAdvice::of(std::span<const StepSpec> steps,
           first.where.text() + ":",
       .lines = is_block ? "batch: 500" : "- transacted: { batch: 500 }"};
   for (const RouteGraph::Call& call : calls)
-    if (const auto* const timed = interface_of<TimedProducer>(*call.producer))
-      out->sends_.push_back(&timed->durations());
+    if (const Durations* const took = call.producer->traits().durations)
+      out->sends_.push_back(took);
   return out;
 }
 

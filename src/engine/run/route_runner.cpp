@@ -64,7 +64,7 @@ const RouteFacts& RouteRunner::facts() {
   if (route == graph.routes().end() || route->second.body == route->second.calls.end) return out;
   const RouteGraph::Call& last = graph.calls()[route->second.calls.end - 1];
   out.computes_target = last.kind == RouteGraph::Call::Kind::computed;
-  out.keeps_send_order = last.producer && interface_of<const KeepsSendOrder>(*last.producer);
+  out.keeps_send_order = last.producer && last.producer->traits().keeps_order;
   return out;
 }
 
@@ -85,7 +85,7 @@ bool RouteRunner::stays_in_database() const {
     for (size_t i = one.body; i < one.calls.end; ++i) {
       const Producer* const target = graph.calls()[i].producer;
       if (target && target->pipelines() && target->data_source().empty()) return false;
-      has_statement |= target && send_traits_of(*target).one_by_one;
+      has_statement |= target && target->traits().one_by_one;
     }
   }
   return has_statement && !route->second.downstream.opens_unit &&

@@ -4,13 +4,12 @@
 #include "drom/spi/data_format.hpp"
 #include "expr/guess.hpp"
 #include "formats/jackson_xml/mapping.hpp"
-#include "model/element_tree.hpp"
 #include "spi/declared_lists.hpp"
 
 namespace drom {
 namespace {
 
-class XmlFormat final : public DataFormat, public ElementFormat {
+class XmlFormat final : public DataFormat {
  public:
   XmlFormat(const codec::Jackson& jackson, xml::Mapping mapping)
       : jackson_(jackson), mapping_(std::move(mapping)) {}
@@ -21,6 +20,7 @@ class XmlFormat final : public DataFormat, public ElementFormat {
     if (!body.is_text() && !body.is_bytes()) return body;  // the step warns
     return jackson_.after_reading(xml::read_tree(body, mapping_));
   }
+  FormatTraits traits() const override { return {.has_elements = true}; }
   std::string_view content_type() const override {
     return jackson_.sets_content_type ? "application/xml" : "";
   }

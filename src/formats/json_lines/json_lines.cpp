@@ -84,7 +84,7 @@ class JsonLinesFormat final : public DataFormat, public CuttingFormat {
   std::unique_ptr<TextCutter> cutter() const override {
     return lazy_ ? std::make_unique<JsonLinesCutter>(bytes_max_) : nullptr;
   }
-  bool writes_in_parts() const override { return true; }
+  FormatTraits traits() const override { return {.writes_in_parts = true}; }
   std::string_view content_type() const override {
     return sets_content_type_ ? "application/x-ndjson" : "";
   }

@@ -21,13 +21,6 @@ struct LateSend {
 // On an exchange whose first send has failed, so that later ones can have overtaken it.
 struct RetriedSend {};
 
-// A Producer that pipelines, and keeps the order even of exchanges of one key that overlap. Where it
-// cannot, it fails the earlier one or attaches RetriedSend.
-class KeepsSendOrder {
- public:
-  virtual ~KeepsSendOrder() = default;
-};
-
 inline bool is_late(const Exchange& exchange) {
   return exchange.attachments && attached<LateSend>(exchange);
 }

@@ -18,7 +18,7 @@ struct FinalUnit {
 
   // For a send that waits for the commit. `target` is empty if the send cannot be captured.
   Result<void> admits(Producer& producer, const std::string& target) const {
-    if ((captures && !target.empty()) || send_traits_of(producer).stands_in) return {};
+    if ((captures && !target.empty()) || producer.traits().stands_in) return {};
     return Error(ErrorKind::config,
                  "a transacted saga step can lose its send to " +
                      (target.empty() ? "a computed target" : "'" + target + "'"),

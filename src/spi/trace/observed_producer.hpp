@@ -23,7 +23,7 @@ class ObservedProducer final : public ForwardingProducer {
         owned_(std::move(owned)),
         probe_(probe),
         options_(std::move(options)) {
-    if (send_traits_of(target).answers_caller) options_.carries = false;
+    if (target.traits().answers_caller) options_.carries = false;
   }
 
   // Not a coroutine: without observers a send costs no frame.

@@ -14,8 +14,7 @@ TEST_P(SemanticsTest, RedeliversAndNamesMessagesAsItsModel) {
   Running running(*connector_, queue_);
   BuildContext& context = running.engine().context();
   const auto semantics_of = [&](const std::string& uri) {
-    const auto* const declared = interface_of<Modelled>(*context.endpoint(uri, {}, {}));
-    return declared ? std::optional(declared->semantics()) : std::nullopt;
+    return context.endpoint(uri, {}, {})->traits().semantics;
   };
   const ComponentInfo& component = *context.registry().component_of(connector_->source(queue_));
   const std::optional<DeliverySemantics> source = semantics_of(connector_->source(queue_));

@@ -4,8 +4,8 @@
 #include "connectors/webhook/customers/fan_out.hpp"
 #include "connectors/webhook/customers/http_api.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/delivery_semantics.hpp"
 #include "spi/step_support.hpp"
+#include "spi/traits.hpp"
 
 namespace drom::webhooks {
 namespace {
@@ -15,10 +15,11 @@ constexpr const char* kSend = "/send";
 
 std::string reader_of(const Service& service) { return "deliveries-" + service.tables().name(); }
 
-class ServiceEndpoint : public Endpoint, public StoredSource {
+class ServiceEndpoint : public Endpoint {
  public:
   ServiceEndpoint(Service& service, Config config, BuildContext& context)
       : service_(service), config_(std::move(config)), context_(context) {}
+  EndpointTraits traits() const override { return {.stored = true}; }
 
   std::string uri() const override {
     const std::string& operation = config_.text("operation");
@@ -48,7 +49,7 @@ class ServiceEndpoint : public Endpoint, public StoredSource {
 };
 
 // Its requests leave the process, so a proof puts a model in its place.
-class SendEndpoint final : public ServiceEndpoint, public Modelled {
+class SendEndpoint final : public ServiceEndpoint {
  public:
   using ServiceEndpoint::ServiceEndpoint;
   Result<std::unique_ptr<Producer>> make_producer() override {
@@ -56,7 +57,9 @@ class SendEndpoint final : public ServiceEndpoint, public Modelled {
     return Error(ErrorKind::config, "only the route " + reader_of(service_) + " sends to " + uri(),
                  "leave /send out");
   }
-  DeliverySemantics semantics() const override { return {.answers_with_status = true}; }
+  EndpointTraits traits() const override {
+    return {.stored = true, .semantics = DeliverySemantics{.answers_with_status = true}};
+  }
 };
 
 // The schedule decides what becomes of a failure, not an error handler.
