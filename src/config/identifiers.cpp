@@ -22,7 +22,8 @@ bool ends_with_word(std::string_view name, std::string_view word) {
 
 class ExpectedValue final : public Expression {
  public:
-  ExpectedValue(ExpressionPtr inner, const char* noun) : inner_(std::move(inner)) {
+  ExpectedValue(ExpressionPtr inner, const char* noun)
+      : Expression(inner->reads()), inner_(std::move(inner)) {
     written_as = {inner_->written_as.where, noun};
   }
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
@@ -37,7 +38,6 @@ class ExpectedValue final : public Expression {
     }
     return out;
   }
-  bool reads_body() const override { return inner_->reads_body(); }
 
  private:
   ExpressionPtr inner_;

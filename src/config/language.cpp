@@ -164,7 +164,6 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
     error = {"there is no expression language '" + language + "'", suggest(language)};
     return nullptr;
   }
-  if (watcher) watcher(language, text);
   if (language == "simple") warn_of_missing_braces(text, written.where, diagnostics);
   if (language != "constant") warn_of_renamed_headers(text, written.where, diagnostics);
   const ConfigSpec known = options(language);
@@ -178,6 +177,7 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
     ExpressionPtr out = info->compile(text, use, config, error);
     report_warnings(error, written.where, text, diagnostics);
     if (!out && error.what.empty()) error.what = "the text is no expression of " + language;
+    if (out && watcher) watcher(language, text, out->reads());
     return located(std::move(out), written.where);
   }
   ExpressionOptions resolved;
@@ -190,17 +190,18 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
   TableHost host(*this, written.where, properties, diagnostics);
   ExpressionPtr out = expr::compile_builtin(language, text, use, resolved, &host, error);
   report_warnings(error, written.where, text, diagnostics);
+  if (out && watcher) watcher(language, text, out->reads());
   return located(std::move(out), written.where);
 }
 
 ExpressionPtr compile_simple(std::string_view text, const Languages& languages,
                              const Location& where, ExpressionError& error) {
-  if (languages.watcher) languages.watcher("simple", text);
   const NoProperties properties;
   Diagnostics ignored;  // only options of a language are reported there, and the text has none
   TableHost host(languages, where, properties, ignored);
-  return located(expr::compile_builtin("simple", text, ExpressionUse::value, {}, &host, error),
-                 where);
+  ExpressionPtr out = expr::compile_builtin("simple", text, ExpressionUse::value, {}, &host, error);
+  if (out && languages.watcher) languages.watcher("simple", text, out->reads());
+  return located(std::move(out), where);
 }
 
 }  // namespace drom

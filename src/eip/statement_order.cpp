@@ -129,7 +129,7 @@ std::unique_ptr<Pipeline> keeping_statement_order(std::unique_ptr<Pipeline> step
     return steps;
   std::vector<StepCall> calls;
   bool queues = std::ranges::none_of(
-      specs, [&](const StepSpec& one) { return reads_of(one, context).update_count; });
+      specs, [&](const StepSpec& one) { return reads_update_count(reads_of(one, context)); });
   for (const RouteGraph::Call& call : RouteGraph::of(context).calls().subspan(starts.front())) {
     const auto* const user =
         call.producer ? interface_of<sql::UsesTables>(*call.producer) : nullptr;

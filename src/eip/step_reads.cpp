@@ -1,7 +1,6 @@
 #include "eip/step_reads.hpp"
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/text.hpp"
 #include "config/resource.hpp"
@@ -10,65 +9,15 @@
 namespace drom {
 namespace {
 
-bool names_entry(std::string_view text) {
-  constexpr std::string_view kNames[] = {"body.key",    "body.value",  "body[key]",
-                                         "body[value]", "body.getKey", "body.getValue"};
-  return std::ranges::any_of(kNames, [&](std::string_view name) {
-    const size_t at = text.find(name);
-    if (at == kNone) return false;
-    const char next = at + name.size() < text.size() ? text[at + name.size()] : ' ';
-    return next != '_' && !std::isalnum(static_cast<unsigned char>(next));
-  });
-}
-
-// `language` is empty for the text of an option, which can hold ${...}.
-StepReads reads_in(std::string_view written, std::string_view language) {
-  const std::string text = ascii_lower(written);
-  const auto has = [&](std::string_view part) { return text.find(part) != kNone; };
-  constexpr std::string_view kBodyReaders[] = {"${body",       "${in.body",    "${mandatorybody",
-                                               "${prettybody", "${tojsonbody", "${jq(",
-                                               "${jsonpath(",  "${xpath("};
-  StepReads out{.update_count = has("updatecount"), .entries = names_entry(written)};
-  const bool is_simple = is_among(language, {"", "simple"});
-  out.body = is_simple
-                 ? std::ranges::any_of(kBodyReaders, has)
-                 : !is_among(language, {"constant", "header", "exchangeProperty", "variable"});
-  out.shared_variables = has("global:") || has("route:") || has("group:") ||
-                         (!is_simple && has("variable")) || has("variable.${");
-  // The name of a header can be computed, and all headers can be read at once.
-  out.update_count |=
-      is_simple || language == "constant" ? has("headers}") || has("headers.size") : has("header");
-  for (size_t at = text.find("header"); at != kNone; at = text.find("header", at + 1))
-    out.update_count |= text.find('{', at) < text.find('}', at);
-  return out;
-}
-
-StepReads reads_in(const OptionText& option, BuildContext& context) {
-  if (option.expression.native)
-    return {.body = true, .update_count = true, .shared_variables = true};
-  return reads_in(resolved_text(option, context),
-                  option.is_expression ? std::string_view(option.expression.language) : "");
-}
+// lint: allow(plugin-name) the header that a statement leaves
+constexpr const char* kUpdateCounts[] = {"CamelSqlUpdateCount", "CamelJdbcUpdateCount"};
 
 }  // namespace
 
-StepReads& StepReads::operator|=(const StepReads& other) {
-  body |= other.body;
-  update_count |= other.update_count;
-  shared_variables |= other.shared_variables;
-  entries |= other.entries;
-  return *this;
-}
-
-std::string resolved_text(const OptionText& option, BuildContext& context) {
-  const std::string& written = option.is_expression ? option.expression.text : option.text;
-  if (option.data) return written;
-  Diagnostics repeated;
-  std::optional<std::string> text =
-      resolve_placeholders(written, context.properties(), option.where, repeated);
-  if (text && option.is_expression)
-    text = read_resource(std::move(*text), option.expression.where, repeated);
-  return text.value_or(written);
+bool reads_update_count(const Reads& reads) {
+  return reads.headers.any || std::ranges::any_of(reads.headers.known, [](const std::string& name) {
+           return iequals(name, kUpdateCounts[0]) || iequals(name, kUpdateCounts[1]);
+         });
 }
 
 ResolvedTarget resolved_target(const StepSpec& send, BuildContext& context) {
@@ -98,19 +47,31 @@ ResolvedTarget resolved_target(const StepSpec& send, BuildContext& context) {
 }
 
 // NOLINTBEGIN(misc-no-recursion): as deep as the steps are nested
-StepReads own_reads_of(const StepSpec& step, BuildContext& context) {
-  StepReads out;
-  out.update_count = step.function || is_among(step.name, {"process", "bean", "merge"}) ||
-                     step.find("aggregationStrategy") || step.find("variableReceive");
-  for (const OptionText& option : step.options) out |= reads_in(option, context);
-  for (const OptionText& parameter : step.parameters) out |= reads_in(parameter, context);
-  if (step.find("uri")) out |= reads_in(resolved_target(step, context).path, "");
+Reads own_reads_of(const StepSpec& step, BuildContext& context) {
+  Reads out;
+  // Code and strategies get all headers, and variableReceive keeps them.
+  out.headers.any = step.function || is_among(step.name, {"process", "bean", "merge"}) ||
+                    step.find("aggregationStrategy") || step.find("variableReceive");
+  // An option or the parameter of a statement can also name this header without an expression.
+  const auto add_count = [&](std::string_view text) {
+    if (ascii_lower(text).contains("updatecount")) out.headers.known.insert(kUpdateCounts[0]);
+  };
+  for (const auto* const options : {&step.options, &step.parameters})
+    for (const OptionText& option : *options) {
+      out |= option_reads(option, context);
+      if (!option.is_expression) add_count(resolved_text(option, context));
+    }
+  if (const OptionText* const uri = step.find("uri")) {
+    const std::string path = resolved_target(step, context).path;
+    out |= text_reads(path, uri->where, context);
+    add_count(path);
+  }
   for (const StepSpec& clause : step.clauses) out |= own_reads_of(clause, context);
   return out;
 }
 
-StepReads reads_of(const StepSpec& step, BuildContext& context) {
-  StepReads out = own_reads_of(step, context);
+Reads reads_of(const StepSpec& step, BuildContext& context) {
+  Reads out = own_reads_of(step, context);
   for (const StepSpec& inner : step.steps) out |= reads_of(inner, context);
   for (const StepSpec& clause : step.clauses)
     for (const StepSpec& inner : clause.steps) out |= reads_of(inner, context);

@@ -88,8 +88,9 @@ void EngineShard::begin_placement(std::shared_ptr<const Placement::Plan> plan) {
   Placement& placement = Placement::of(*context);
   placement.begin(seat, std::move(plan));
   placement.try_target = std::bind_front(&EndpointTable::try_target, &context->endpoints());
-  registry.watch([this, &placement](PartKind kind, std::string_view name, std::string_view text) {
-    kind == PartKind::language ? placement.evaluates(registry, name, text)
+  registry.watch([this, &placement](PartKind kind, std::string_view name, std::string_view text,
+                                    const Reads& reads) {
+    kind == PartKind::language ? placement.evaluates(registry, name, text, reads)
                                : placement.uses(registry, kind, name);
   });
   SampleBoard::of(*context).runs_here = [&placement] { return placement.runs_here(); };

@@ -345,7 +345,7 @@ TEST_F(FourShards, TheReasonNamesThePart) {
   for (const auto& [step, reason] : cases)
     EXPECT_EQ(placed(fed(step)), "a: 1 thread, because of " + reason + " at t.yaml:1");
   EXPECT_EQ(placed(fed("{log: 'route: ${variable.n}'}, {setBody: {jq: .a}}")), "a: 4 threads");
-  EXPECT_EQ(placed(fed("{setBody: {jq: .a}}") +
+  EXPECT_EQ(placed(fed("{setBody: {jq: 'variable(.a)'}}") +
                    route("w", "direct:w", "{setVariable: {name: 'global:n', constant: 1}}")),
             "a: 1 thread, because of an expression that can read a shared variable at t.yaml:1");
   EXPECT_EQ(placed(fed("{log: x}") +

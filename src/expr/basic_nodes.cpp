@@ -25,7 +25,7 @@ class Literal final : public Node {
   Result<Operand> evaluate(Frame&) const override { return Operand::borrow(&value_); }
   Result<bool> test(Frame&) const override { return is_truthy(value_); }
   const Value* constant() const override { return &value_; }
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return {}; }
 
  private:
   Value value_;
@@ -88,7 +88,7 @@ class Template final : public Node {
     }
     return Operand(std::move(out).take());
   }
-  bool reads_body() const override { return any_reads_body(parts_); }
+  Reads reads() const override { return reads_of(parts_); }
 
  private:
   [[gnu::cold]] Result<void> report_odd_part(const Frame& frame, const NodePtr& part,
@@ -136,7 +136,7 @@ class InMarkup final : public Node {
           std::move(*out));
     return out;
   }
-  bool reads_body() const override { return part_->reads_body(); }
+  Reads reads() const override { return part_->reads(); }
 
  private:
   NodePtr part_;
@@ -159,7 +159,7 @@ class LogicNode final : public Node {
     }
     return answer;
   }
-  bool reads_body() const override { return any_reads_body(operands_); }
+  Reads reads() const override { return reads_of(operands_); }
 
  private:
   Nodes operands_;
@@ -179,7 +179,7 @@ class Not final : public Node {
     if (!answer) return answer;
     return !*answer;
   }
-  bool reads_body() const override { return operand_->reads_body(); }
+  Reads reads() const override { return operand_->reads(); }
 
  private:
   NodePtr operand_;
@@ -201,6 +201,7 @@ class Step final : public Node {
     if (const auto real = v.to_double()) return Operand(Value(*real + static_cast<double>(by_)));
     return data_error("++ and -- need a number, not a " + std::string(to_string(v.kind())));
   }
+  Reads reads() const override { return operand_->reads(); }
 
  private:
   NodePtr operand_;
@@ -216,6 +217,7 @@ class Ternary final : public Node {
     if (!answer) return std::move(answer.error());
     return (*answer ? yes_ : no_)->evaluate(frame);
   }
+  Reads reads() const override { return condition_->reads() | yes_->reads() | no_->reads(); }
 
  private:
   NodePtr condition_, yes_, no_;
@@ -237,6 +239,7 @@ class Elvis final : public Node {
               "test for a missing value, as in ${body.n == null || body.n == '' ? 1 : body.n}"},
         std::move(*other));
   }
+  Reads reads() const override { return left_->reads() | right_->reads(); }
 
  private:
   static bool has_effect(const Value& value) {
@@ -268,6 +271,11 @@ class Chain final : public Node {
     }
     return value;
   }
+  Reads reads() const override {
+    Reads out = links_[0].node->reads();
+    for (size_t i = 1; i < links_.size(); ++i) out |= without_body(links_[i].node->reads());
+    return out;
+  }
 
  private:
   std::vector<ChainLink> links_;
@@ -290,6 +298,7 @@ class Conversion final : public Node {
         type_ == TypeName::time ? doubt_of_milliseconds(value->get()) : std::nullopt,
         Operand(std::move(*out)));
   }
+  Reads reads() const override { return operand_->reads(); }
 
  private:
   NodePtr operand_;

@@ -30,8 +30,4 @@ struct ChainLink {
 NodePtr make_chain(std::vector<ChainLink> links);
 NodePtr make_conversion(NodePtr operand, TypeName type, bool mandatory, std::string what);
 
-inline bool any_reads_body(const Nodes& nodes) {
-  return std::ranges::any_of(nodes, [](const NodePtr& node) { return node->reads_body(); });
-}
-
 }  // namespace drom::expr

@@ -181,10 +181,21 @@ Result<WallTime> moment(const Frame& frame, const DateCommand& command, DateOutp
   return out;
 }
 
+Reads source_reads(const DateCommand& command) {
+  switch (command.source) {
+    case Source::header: return named_reads(NamedPlace::header, command.name);
+    case Source::variable: return named_reads(NamedPlace::variable, command.name);
+    case Source::property: return named_reads(NamedPlace::property, command.name);
+    // lint: allow(plugin-name) date:file belongs to the simple language
+    case Source::file: return named_reads(NamedPlace::header, "CamelFileLastModified");
+    default: return {.varying = true};
+  }
+}
+
 class Date final : public Node {
  public:
   explicit Date(DateCommand command) : command_(std::move(command)) {}
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return source_reads(command_); }
   Result<Operand> evaluate(Frame& frame) const override {
     const Result<WallTime> time = moment(frame, command_, {nullptr, nullptr});
     if (!time) return time.error();
@@ -201,7 +212,7 @@ class FormattedDate final : public Node {
  public:
   FormattedDate(DateCommand command, DatePattern pattern, std::shared_ptr<const TimeZone> zone)
       : command_(std::move(command)), pattern_(std::move(pattern)), zone_(std::move(zone)) {}
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return source_reads(command_); }
   Result<Operand> evaluate(Frame& frame) const override {
     const Result<WallTime> time = moment(frame, command_, {&pattern_, zone_});
     if (!time) return time.error();

@@ -16,6 +16,9 @@ class CallNode final : public Node {
     if (out && !out->borrowed() && !frame.spend(weight_of(out->get()))) return over_budget();
     return out;
   }
+  Reads reads() const override {
+    return function_.reads(arguments_) | Reads{.body = arguments_.size() < function_.body_below};
+  }
 
  private:
   const Function& function_;  // in a constant table

@@ -42,11 +42,17 @@ struct Function {
   std::string_view name;
   uint8_t arguments_min;
   uint8_t arguments_max;
-  bool bare;  // may be written without parentheses
+  uint8_t body_below;  // with fewer arguments, it works on the body
+  bool bare;           // may be written without parentheses
   Result<Operand> (*run)(const Call& call);
   Words words = Words::typed;
   Result<void> (*check)(const Nodes& arguments) = nullptr;  // at load time
+  Reads (*reads)(const Nodes& arguments) = reads_of;        // apart from `body_below`
 };
+
+inline Reads reads_varying(const Nodes& arguments) {
+  return reads_of(arguments) | Reads{.varying = true};
+}
 
 std::span<const Function> text_functions();
 std::span<const Function> list_functions();

@@ -124,15 +124,21 @@ Result<Operand> assert_that(const Call& c) {
                 std::string("org.apache.camel.language.simple.SimpleAssertionException"));
 }
 
+Reads reads_of_set_variable(const Nodes& arguments) {
+  const Value* const name = arguments[0]->constant();
+  return reads_of(arguments) |
+         Reads{.sets_shared_variables = !name || is_shared_variable(name->to_text())};
+}
+
 constexpr Function kChangeFunctions[] = {
-    {"setHeader", 2, 3, false, set_named<true>, Words::text},
-    {"setVariable", 2, 3, false, set_named<false>, Words::text},
-    {"listAdd", 1, 2, false, list_add, Words::text},
-    {"listRemove", 1, 2, false, list_remove, Words::text},
-    {"mapAdd", 2, 3, false, map_add, Words::text},
-    {"mapRemove", 1, 2, false, map_remove, Words::text},
-    {"throwException", 1, 2, false, throw_exception, Words::text},
-    {"assert", 2, 2, false, assert_that},
+    {"setHeader", 2, 3, 0, false, set_named<true>, Words::text},
+    {"setVariable", 2, 3, 0, false, set_named<false>, Words::text, nullptr, reads_of_set_variable},
+    {"listAdd", 1, 2, 2, false, list_add, Words::text},
+    {"listRemove", 1, 2, 2, false, list_remove, Words::text},
+    {"mapAdd", 2, 3, 3, false, map_add, Words::text},
+    {"mapRemove", 1, 2, 2, false, map_remove, Words::text},
+    {"throwException", 1, 2, 0, false, throw_exception, Words::text},
+    {"assert", 2, 2, 0, false, assert_that},
 };
 
 }  // namespace

@@ -126,11 +126,12 @@ Result<Operand> base64_decode(const Call& c) {
 }
 
 constexpr Function kDigestFunctions[] = {
-    {"hash", 1, 3, false, hash, Words::text, check_constants<1>},
-    {"hmac", 2, 4, false, hmac, Words::text, check_constants<2>},
-    {"secureEquals", 2, 2, false, secure_equals, Words::text, check_constants<2>},
-    {"base64Encode", 0, 1, false, base64_encode, Words::text},
-    {"base64Decode", 0, 1, false, base64_decode, Words::text},
+    {"hash", 1, 3, 0, false, hash, Words::text, check_constants<1>},
+    // It looks at the body to tell a missing value from a request without a body.
+    {"hmac", 2, 4, kAnyNumber, false, hmac, Words::text, check_constants<2>},
+    {"secureEquals", 2, 2, 0, false, secure_equals, Words::text, check_constants<2>},
+    {"base64Encode", 0, 1, 1, false, base64_encode, Words::text},
+    {"base64Decode", 0, 1, 1, false, base64_decode, Words::text},
 };
 
 }  // namespace

@@ -275,22 +275,37 @@ Result<Operand> kind_of_type(const Call& c) {
   return Operand(Value(v.is_object() ? "object" : "string"));
 }
 
+Reads reads_of_loop(const Nodes& arguments) {
+  return arguments[0]->reads() | without_body(arguments[1]->reads());
+}
+
+Reads reads_of_size(const Nodes& arguments) {
+  Reads out = reads_of(arguments);
+  if (arguments.empty() || arguments[0]->is_body()) out.body_parts.insert("size()");
+  return out;
+}
+
+// A single constant can be the direction.
+Reads reads_of_sort(const Nodes& arguments) {
+  return reads_of(arguments) | Reads{.body = arguments.size() == 1 && arguments[0]->constant()};
+}
+
 constexpr Function kListFunctions[] = {
-    {"collate", 1, 2, false, collate},
-    {"skip", 1, 2, false, skip},
-    {"join", 0, 3, false, join},
-    {"split", 0, 2, false, split},
-    {"size", 0, 1, false, size},
-    {"list", 0, kAnyNumber, false, list},
-    {"map", 0, kAnyNumber, false, map},
-    {"distinct", 0, kAnyNumber, false, distinct},
-    {"reverse", 0, kAnyNumber, false, reverse},
-    {"shuffle", 0, kAnyNumber, false, shuffle},
-    {"sort", 0, 2, false, sort},
-    {"filter", 2, 2, false, filter},
-    {"forEach", 2, 2, false, for_each},
-    {"isEmpty", 0, 1, true, is_empty},
-    {"kindOfType", 0, 1, false, kind_of_type},
+    {"collate", 1, 2, 2, false, collate},
+    {"skip", 1, 2, 2, false, skip},
+    {"join", 0, 3, 3, false, join},
+    {"split", 0, 2, 2, false, split},
+    {"size", 0, 1, 1, false, size, Words::typed, nullptr, reads_of_size},
+    {"list", 0, kAnyNumber, 0, false, list},
+    {"map", 0, kAnyNumber, 0, false, map},
+    {"distinct", 0, kAnyNumber, 1, false, distinct},
+    {"reverse", 0, kAnyNumber, 1, false, reverse},
+    {"shuffle", 0, kAnyNumber, 1, false, shuffle, Words::typed, nullptr, reads_varying},
+    {"sort", 0, 2, 1, false, sort, Words::typed, nullptr, reads_of_sort},
+    {"filter", 2, 2, 0, false, filter, Words::typed, nullptr, reads_of_loop},
+    {"forEach", 2, 2, 0, false, for_each, Words::typed, nullptr, reads_of_loop},
+    {"isEmpty", 0, 1, 1, true, is_empty},
+    {"kindOfType", 0, 1, 1, false, kind_of_type},
 };
 
 }  // namespace

@@ -152,11 +152,15 @@ Result<Operand> range(const Call& c) {
 }
 
 constexpr Function kNumberFunctions[] = {
-    {"random", 1, 2, false, random},         {"range", 1, 2, false, range},
-    {"sum", 0, kAnyNumber, false, sum},      {"average", 0, kAnyNumber, false, average},
-    {"min", 0, kAnyNumber, false, smallest}, {"max", 0, kAnyNumber, false, largest},
-    {"abs", 0, 1, false, absolute},          {"floor", 0, 1, false, floor_function},
-    {"ceil", 0, 1, false, ceil_function},
+    {"random", 1, 2, 0, false, random, Words::typed, nullptr, reads_varying},
+    {"range", 1, 2, 0, false, range},
+    {"sum", 0, kAnyNumber, 1, false, sum},
+    {"average", 0, kAnyNumber, 1, false, average},
+    {"min", 0, kAnyNumber, 1, false, smallest},
+    {"max", 0, kAnyNumber, 1, false, largest},
+    {"abs", 0, 1, 1, false, absolute},
+    {"floor", 0, 1, 1, false, floor_function},
+    {"ceil", 0, 1, 1, false, ceil_function},
 };
 
 }  // namespace

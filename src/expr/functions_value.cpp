@@ -37,6 +37,7 @@ Function bound_function() {
   return {function.name,
           function.arguments_min,
           function.arguments_max,
+          0,
           false,
           [](const Call& call) { return call_with_values(value_functions()[kIndex], call); },
           Words::text,

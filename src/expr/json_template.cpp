@@ -23,7 +23,7 @@ class ListNode final : public Node {
     }
     return Operand(Value(std::move(out)));
   }
-  bool reads_body() const override { return any_reads_body(items_); }
+  Reads reads() const override { return reads_of(items_); }
 
  private:
   Nodes items_;
@@ -42,7 +42,7 @@ class ObjectNode final : public Node {
     }
     return Operand(Value(std::move(out)));
   }
-  bool reads_body() const override { return any_reads_body(values_); }
+  Reads reads() const override { return reads_of(values_); }
 
  private:
   std::vector<std::string> names_;

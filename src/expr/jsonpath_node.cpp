@@ -10,6 +10,21 @@
 namespace drom::expr {
 namespace {
 
+// `path` is null if it is filled in for each message.
+Reads query_reads(const Node& input, const JsonPath* path) {
+  Reads out = input.reads();
+  if (!path || !input.is_body()) return out;
+  if (path->segments.empty()) {
+    if (path->function == JsonFunction::length) out.body_parts.insert("length()");
+  } else if (!path->segments[0].descendant) {
+    for (const JsonSelector& one : path->segments[0].selectors)
+      out.body_parts.insert(one.kind == JsonSelector::Kind::name    ? one.name
+                            : one.kind == JsonSelector::Kind::index ? std::to_string(one.index)
+                                                                    : "*");
+  }
+  return out;
+}
+
 class JsonPathNode final : public Node {
  public:
   JsonPathNode(NodePtr input, JsonPath path) : input_(std::move(input)), path_(std::move(path)) {}
@@ -22,6 +37,7 @@ class JsonPathNode final : public Node {
     if (!found) return std::move(found.error());
     return Operand(std::move(*found));
   }
+  Reads reads() const override { return query_reads(*input_, &path_); }
 
  private:
   NodePtr input_;
@@ -51,6 +67,7 @@ class Language final : public Node {
     if (settings_.always_list && !out.is_list()) out = Value(out.is_null() ? List() : List{out});
     return Operand(settings_.write_as_text ? as_text(out) : std::move(out));
   }
+  Reads reads() const override { return query_reads(*input_, path_.fixed()) | path_.reads(); }
 
  private:
   Result<Value> find(Frame& frame) const {

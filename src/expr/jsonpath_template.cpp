@@ -85,6 +85,13 @@ std::optional<JsonPathTemplate> JsonPathTemplate::compile(std::string_view text,
   return out;
 }
 
+Reads JsonPathTemplate::reads() const {
+  Reads out;
+  for (const Part& part : parts_)
+    if (part.value) out |= part.value->reads();
+  return out;
+}
+
 Result<std::shared_ptr<const JsonPath>> JsonPathTemplate::fill(Frame& frame) const {
   if (fixed_) return fixed_;
   std::string text;

@@ -19,6 +19,9 @@ class JsonPathTemplate {
                                                  bool allow_easy, ExpressionError& error);
   // Errors are ErrorKind::data: a value does not fit its position, or the path is invalid.
   Result<std::shared_ptr<const JsonPath>> fill(Frame& frame) const;
+  // Null if the path has placeholders.
+  const JsonPath* fixed() const { return fixed_.get(); }
+  Reads reads() const;
 
  private:
   struct Part {

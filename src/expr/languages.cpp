@@ -36,7 +36,8 @@ using expr::Operand;
 
 class TreeExpression final : public Expression, public Script {
  public:
-  explicit TreeExpression(NodePtr root) : root_(std::move(root)), constant_(root_->constant()) {}
+  explicit TreeExpression(NodePtr root)
+      : Expression(root->reads()), root_(std::move(root)), constant_(root_->constant()) {}
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
     if (constant_) return *constant_;
     Frame frame(exchange, scope, exchange.message.body);
@@ -51,7 +52,6 @@ class TreeExpression final : public Expression, public Script {
     frame.expression = this;
     return root_->test(frame);
   }
-  bool reads_body() const override { return root_->reads_body(); }
   Result<void> run(Exchange& exchange, const EvalScope& scope) const override {
     expr::Changes changes{exchange, root_.get()};
     Frame frame(exchange, scope, exchange.message.body);
@@ -69,7 +69,7 @@ class TreeExpression final : public Expression, public Script {
 // A predicate used as a value evaluates to a boolean.
 class PredicateExpression final : public Expression {
  public:
-  explicit PredicateExpression(NodePtr root) : root_(std::move(root)) {}
+  explicit PredicateExpression(NodePtr root) : Expression(root->reads()), root_(std::move(root)) {}
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
     const Result<bool> answer = matches(exchange, scope);
     if (!answer) return answer.error();
@@ -80,7 +80,6 @@ class PredicateExpression final : public Expression {
     frame.expression = this;
     return root_->test(frame);
   }
-  bool reads_body() const override { return root_->reads_body(); }
 
  private:
   NodePtr root_;
@@ -98,7 +97,7 @@ Result<Operand> trim_text(const expr::Call& call) {
   if (!value || !value->get().is_readable()) return value;
   return Operand(expr::Piece{value->get().letters()}.trimmed().text);
 }
-constexpr expr::Function kTrimResult{"trimResult", 1, 1, false, trim_text};
+constexpr expr::Function kTrimResult{"trimResult", 1, 1, 0, false, trim_text};
 
 // Applies the options that change the result.
 NodePtr with_result(NodePtr node, const ExpressionOptions& options, ExpressionError& error) {

@@ -23,6 +23,18 @@ size_t budget_factor(const EvalEnv& env) {
   return static_cast<size_t>(std::clamp<int64_t>(factor.value_or(1), 1, kBudgetFactorMax));
 }
 
+Reads reads_of(const Nodes& nodes) {
+  Reads out;
+  for (const NodePtr& node : nodes) out |= node->reads();
+  return out;
+}
+
+Reads without_body(Reads reads) {
+  reads.body = false;
+  reads.body_parts.clear();
+  return reads;
+}
+
 Error over_budget() {
   return data_error(
       "the expression needs too many steps or too much memory for this message",

@@ -105,11 +105,21 @@ class Node {
   virtual Result<bool> test(Frame& frame) const;
   // The value of a literal, so that parents can prepare patterns and ranges; null otherwise.
   virtual const Value* constant() const { return nullptr; }
-  // As Expression::reads_body().
-  virtual bool reads_body() const { return true; }
+  // What this node and those below it read. Load time.
+  virtual Reads reads() const = 0;
+  virtual bool is_body() const { return false; }
 };
 using NodePtr = std::unique_ptr<const Node>;
 using Nodes = std::vector<NodePtr>;
+
+Reads reads_of(const Nodes& nodes);
+// For an expression that gets another value as its body.
+Reads without_body(Reads reads);
+
+inline Reads operator|(Reads a, const Reads& b) {
+  a |= b;
+  return a;
+}
 
 inline Error data_error(std::string what, std::string hint = {}) {
   return Error(ErrorKind::data, std::move(what), std::move(hint));

@@ -125,7 +125,7 @@ class Comparison final : public Node {
     if (!answer) return answer;
     return *answer != name_.negated;
   }
-  bool reads_body() const override { return left_->reads_body() || right_->reads_body(); }
+  Reads reads() const override { return left_->reads() | right_->reads(); }
 
  private:
   Result<bool> decide(const Frame& frame, const Value& left, const Value& right) const {
@@ -184,7 +184,7 @@ class Comparison final : public Node {
 
   // A header that counts is missing until its first time, so only the body is doubted.
   [[gnu::cold]] Result<bool> order_missing(const Frame& frame, const Value& right) const {
-    if (!is_limit(right) || !left_->reads_body()) return false;
+    if (!is_limit(right) || !left_reads_body_) return false;
     return frame.despite(
         Doubt{kMissingNumber, "a missing value is neither above nor below the limit",
               "refuse such messages with `validate`, or give a default as in ${VALUE ?: 0}"},
@@ -226,6 +226,7 @@ class Comparison final : public Node {
   NodePtr left_, right_;
   Prepared prepared_;
   Value::Kind plain_kind_;
+  bool left_reads_body_ = left_->reads().body;
 };
 
 class TestedForNull final : public Node {
@@ -241,7 +242,7 @@ class TestedForNull final : public Node {
           std::move(*out));
     return out;
   }
-  bool reads_body() const override { return operand_->reads_body(); }
+  Reads reads() const override { return operand_->reads(); }
 
  private:
   NodePtr operand_;

@@ -10,7 +10,7 @@ class Property final : public Node {
  public:
   Property(std::string key, std::optional<std::string> default_value)
       : key_(std::move(key)), default_(std::move(default_value)) {}
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return {.outside = true}; }
   Result<Operand> evaluate(Frame& frame) const override {
     if (std::optional<std::string> value = frame.scope.env.property(key_))
       return Operand(Value(std::move(*value)));
@@ -28,7 +28,7 @@ class PropertyExists final : public Node {
  public:
   explicit PropertyExists(std::string key)
       : negated_(key.starts_with('!')), key_(key.substr(negated_ ? 1 : 0)) {}
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return {.outside = true}; }
   Result<Operand> evaluate(Frame& frame) const override {
     return Operand(Value(frame.scope.env.property(key_).has_value() != negated_));
   }
@@ -44,7 +44,7 @@ class Environment final : public Node {
     for (char& c : upper_)
       if (c == '.' || c == '-') c = '_';
   }
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return {.outside = true}; }
   Result<Operand> evaluate(Frame& frame) const override {
     std::optional<std::string> value = frame.scope.env.environment(name_);
     if (!value) value = frame.scope.env.environment(upper_);
@@ -58,7 +58,7 @@ class Environment final : public Node {
 class SystemProperty final : public Node {
  public:
   explicit SystemProperty(std::string key) : key_(std::move(key)) {}
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return {.outside = true}; }
   Result<Operand> evaluate(Frame& frame) const override {
     std::optional<std::string> value = frame.scope.env.property(key_);
     return Operand(value ? Value(std::move(*value)) : Value());
@@ -132,7 +132,7 @@ constexpr FilePart kFileParts[] = {
 class File final : public Node {
  public:
   explicit File(const FilePart& part) : part_(part) {}
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return {.headers = {.known = {std::string(part_.header)}}}; }
   Result<Operand> evaluate(Frame& frame) const override {
     const Value* value = frame.exchange.message.headers.find(part_.header);
     if (!value || value->is_null() || !part_.read) return Operand::borrow(value);

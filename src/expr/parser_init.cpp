@@ -36,6 +36,11 @@ class WithLocals final : public Node {
     Result<Operand> value = rest_->evaluate(inner);
     return value ? Operand(std::move(*value).take()) : value;
   }
+  Reads reads() const override {
+    Reads out = rest_->reads();
+    for (const auto& [name, node] : locals_) out |= node->reads();
+    return out;
+  }
 
  private:
   Locals locals_;
@@ -46,9 +51,11 @@ class Shared final : public Node {
  public:
   explicit Shared(std::shared_ptr<const Node> node) : node_(std::move(node)) {}
   Result<Operand> evaluate(Frame& frame) const override { return node_->evaluate(frame); }
+  Reads reads() const override { return reads_; }
 
  private:
   std::shared_ptr<const Node> node_;
+  Reads reads_ = node_->reads();  // asked once, since functions can call each other many times
 };
 
 std::string_view name_at(std::string_view text) {

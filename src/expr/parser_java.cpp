@@ -66,6 +66,7 @@ class State final : public Node {
   Result<Operand> evaluate(Frame& frame) const override {
     return Operand(failed_ ? frame.exchange.failed() : frame.exchange.unit != nullptr);
   }
+  Reads reads() const override { return {}; }
 
  private:
   bool failed_;  // else transacted

@@ -26,6 +26,10 @@ class Foreign final : public Node {
     if (!frame.spend(kWorkOfCall + weight_of(*value))) return over_budget();
     return Operand(std::move(*value));
   }
+  Reads reads() const override {
+    if (input_->is_body()) return expression_->reads();
+    return input_->reads() | without_body(expression_->reads());
+  }
 
  private:
   NodePtr input_;

@@ -193,6 +193,15 @@ class Follower {
   Operand value_;
 };
 
+void add_body_part(const PathStep& step, Reads& out) {
+  if (step.method) out.body_parts.insert(step.name + "()");
+  if (step.kind != PathStep::Kind::method) {
+    if (!step.key) out.body_parts.insert(step.name);
+  } else if (step.name == "get" && step.arguments[0]->constant()) {
+    out.body_parts.insert(step.arguments[0]->constant()->to_text());
+  }
+}
+
 class PathNode final : public Node {
  public:
   PathNode(NodePtr base, Path path) : base_(std::move(base)), path_(std::move(path)) {}
@@ -201,7 +210,11 @@ class PathNode final : public Node {
     if (!value) return value;
     return follow(frame, std::move(*value), path_);
   }
-  bool reads_body() const override { return base_->reads_body() || expr::reads_body(path_); }
+  Reads reads() const override {
+    Reads out = base_->reads() | reads_of(path_);
+    if (base_->is_body()) add_body_part(path_.front(), out);
+    return out;
+  }
 
  private:
   NodePtr base_;
@@ -210,11 +223,13 @@ class PathNode final : public Node {
 
 }  // namespace
 
-bool reads_body(const Path& path) {
-  const auto reads = [](const NodePtr& node) { return node && node->reads_body(); };
-  return std::any_of(path.begin(), path.end(), [&](const PathStep& step) {
-    return reads(step.key) || std::any_of(step.arguments.begin(), step.arguments.end(), reads);
-  });
+Reads reads_of(const Path& path) {
+  Reads out;
+  for (const PathStep& step : path) {
+    if (step.key) out |= step.key->reads();
+    out |= reads_of(step.arguments);
+  }
+  return out;
 }
 
 Result<Operand> document_of(Frame& frame, Operand value) {

@@ -27,8 +27,8 @@ using Path = std::vector<PathStep>;
 // Follows `path` starting at step `from`. The result borrows from `value` if possible.
 Result<Operand> follow(Frame& frame, Operand value, const Path& path, size_t from = 0);
 
-// True if a computed key or an argument in the path reads the body.
-bool reads_body(const Path& path);
+// What its computed keys and its arguments read.
+Reads reads_of(const Path& path);
 
 // The value as a JSON document, parsing text or bytes. A body is parsed once.
 Result<Operand> document_of(Frame& frame, Operand value);

@@ -62,9 +62,16 @@ Result<Operand> single_value(Frame& frame, Operand found) {
   return found;
 }
 
+Reads::Names& names_in(Reads& reads, NamedPlace place) {
+  if (place == NamedPlace::header) return reads.headers;
+  return place == NamedPlace::property ? reads.properties : reads.variables;
+}
+
 class Body final : public Node {
  public:
   Result<Operand> evaluate(Frame& frame) const override { return Operand::borrow(&frame.body); }
+  Reads reads() const override { return {.body = true}; }
+  bool is_body() const override { return true; }
 };
 
 class Named final : public Node {
@@ -74,7 +81,7 @@ class Named final : public Node {
     if (!can_have_several(frame, place_)) return read_plain_name(frame, place_, name_);
     return single_value(frame, read_plain_name(frame, place_, name_));
   }
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return named_reads(place_, name_); }
 
  private:
   NamedPlace place_;
@@ -91,7 +98,7 @@ class Metadata final : public Node {
     return can_have_several(frame, NamedPlace::header) ? single_value(frame, Operand::borrow(found))
                                                        : Operand::borrow(found);
   }
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return {.headers = {.known = {name_, ours_}}}; }
 
  private:
   std::string name_;
@@ -114,6 +121,13 @@ class ComputedName final : public Node {
     const Result<Operand> name = name_->evaluate(frame);
     if (!name) return name.error();
     return read_plain_name(frame, place_, name->get().to_text());
+  }
+  Reads reads() const override {
+    if (const Value* const fixed = name_->constant()) return named_reads(place_, fixed->to_text());
+    Reads out = name_->reads();
+    names_in(out, place_).any = true;
+    out.shared_variables |= place_ == NamedPlace::variable;
+    return out;
   }
 
  private:
@@ -139,7 +153,11 @@ class DottedName final : public Node {
     }
     return Operand(Value());
   }
-  bool reads_body() const override { return expr::reads_body(path_); }
+  Reads reads() const override {
+    Reads out = reads_of(path_);
+    for (const std::string& name : names_) out |= named_reads(place_, name);
+    return out;
+  }
 
  private:
   NamedPlace place_;
@@ -161,6 +179,11 @@ class AllNamed final : public Node {
         out.append(entry.first, entry.second);
     return Operand(Value(std::move(out)));
   }
+  Reads reads() const override {
+    Reads out;
+    names_in(out, place_).any = true;
+    return out;
+  }
 
  private:
   NamedPlace place_;
@@ -174,7 +197,7 @@ class SentTo final : public Node {
     if (exchange.sent_to) return Operand(Value(*exchange.sent_to));
     return Operand::borrow(exchange.properties.find("CamelToEndpoint"));
   }
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return named_reads(NamedPlace::property, "CamelToEndpoint"); }
 };
 
 const Error* current_error(const Exchange& exchange) {
@@ -241,7 +264,7 @@ class Exception final : public Node {
     const Error* error = current_error(frame.exchange);
     return Operand(error ? read_(*error) : Value());
   }
-  bool reads_body() const override { return false; }
+  Reads reads() const override { return named_reads(NamedPlace::property, "CamelExceptionCaught"); }
 
  private:
   Value (*read_)(const Error&);
@@ -256,6 +279,12 @@ const Value* find_named(const Exchange& exchange, NamedPlace place, std::string_
     case NamedPlace::variable: return exchange.variables.find(name);
   }
   return nullptr;
+}
+
+Reads named_reads(NamedPlace place, const std::string& name) {
+  Reads out{.shared_variables = place == NamedPlace::variable && is_shared_variable(name)};
+  names_in(out, place).known.insert(name);
+  return out;
 }
 
 NodePtr make_body() { return std::make_unique<Body>(); }

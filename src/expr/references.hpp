@@ -10,6 +10,8 @@ namespace drom::expr {
 
 enum class NamedPlace : uint8_t { header, property, variable };
 
+Reads named_reads(NamedPlace place, const std::string& name);
+
 NodePtr make_body();
 // One header, property or variable.
 NodePtr make_named(NamedPlace place, std::string name);

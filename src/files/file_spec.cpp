@@ -314,8 +314,7 @@ UsageRules folder_rules() {
           .reused_name = {{"delete=true", "move"},
                           {"CamelFileName", "CamelFileNameOnly", "CamelFileNameConsumed",
                            "CamelFilePath", "CamelFileAbsolutePath", "CamelFileRelativePath",
-                           "CamelFileParent", "CamelFileHost", "file:name", "file:onlyname",
-                           "file:ext", "file:parent", "file:path", "file:absolute"},
+                           "CamelFileParent", "CamelFileHost", "CamelFileAbsolute"},
                           "CamelFileLastModified"}};
 }
 

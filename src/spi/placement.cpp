@@ -5,6 +5,7 @@
 #include "drom/config/language.hpp"
 #include "drom/spi/thread_safe.hpp"
 #include "expr/variables.hpp"
+#include "spi/load/option_reads.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
@@ -14,18 +15,6 @@ namespace {
 std::string file_and_line(const Location& where) {
   if (!where.file) return {};
   return *where.file + (where.line > 0 ? ":" + std::to_string(where.line) : "");
-}
-
-bool has_part(std::string_view text, std::string_view part) { return text.contains(part); }
-
-// Finds `global:x` and its like in any language. A log text such as "route: done" is none.
-bool mentions_shared_variable(std::string_view text) {
-  for (size_t at = 0; at < text.size(); ++at) {
-    const bool in_word = at > 0 && std::isalnum(static_cast<unsigned char>(text[at - 1])) != 0;
-    if (in_word || !is_shared_variable(text.substr(at))) continue;
-    if (!text.substr(text.find(':', at) + 1).starts_with(' ')) return true;
-  }
-  return false;
 }
 
 std::string title_of(PartKind kind, std::string_view name) {
@@ -112,54 +101,45 @@ void Placement::uses(const Registry& registry, PartKind kind, std::string_view n
 }
 
 void Placement::evaluates(const Registry& registry, std::string_view language,
-                          std::string_view text) {
+                          std::string_view text, const Reads& reads) {
   if (!recording_) return;
   const bool plugin = registry.languages().plugin(language) != nullptr;
   if (plugin) uses(registry, PartKind::bean, bean_name(text));  // as in `ref`
   uses(registry, PartKind::language, language);
-  if (language != "constant") inspect_text(text, plugin);
+  note_variables(reads);
 }
 
 // The names of variables can be computed. A part that might write a shared one pins itself, and
 // also those that might read one. Without a writer, all shards see the same defaults.
-void Placement::inspect_text(std::string_view text, bool is_script) {
-  const bool named = mentions_shared_variable(text);
-  const bool computed =
-      is_script ? has_part(text, "variables") || has_part(text, "_G") || has_part(text, "_ENV")
-                : has_part(text, "setVariable(");
-  if (named || computed) {
+void Placement::note_variables(const Reads& reads) {
+  const bool named = std::ranges::any_of(reads.variables.known, is_shared_variable);
+  if (named || reads.sets_shared_variables) {
     variables_change_ = true;
     pin(named ? "a shared variable" : "a script that can set a shared variable");
-  } else if ((is_script || has_part(text, "ariable")) && !current().if_variables_change) {
+  } else if (reads.shared_variables && !current().if_variables_change) {
     current().if_variables_change =
         Limit{1, "an expression that can read a shared variable", frames_.back().where};
   }
 }
 
-void Placement::inspect(const StepSpec& node, const PropertySource& properties) {
+void Placement::inspect(const StepSpec& node, BuildContext& context) {
   if (!recording_) return;
   if (node.function && !is_thread_safe(node.function)) pin("a C++ function");
-  const auto resolved = [&](const std::string& text) {
-    Diagnostics ignored;  // the step reports its placeholders
-    return resolve_placeholders(text, properties, {}, ignored).value_or(text);
-  };
   for (const std::vector<OptionText>* const list : {&node.options, &node.parameters}) {
     for (const OptionText& option : *list) {
       if (option.name == "id" || option.name == "description" || option.name == "note") continue;
       if (option.expression.native) pin("a C++ expression");
-      const std::string text = resolved(option.text);
-      inspect_text(text, false);
-      for (const auto& [name, value] : option.expression.options)
-        inspect_text(resolved(value), false);
+      if (!option.is_expression) note_variables(option_reads(option, context));
       const bool names_variable =
-          has_part(option.name, "ariable") ||
-          (has_part(node.name, "ariable") && (option.name == "name" || option.name == "toName"));
-      if (!names_variable || !has_part(text, "{")) continue;
+          option.name.contains("ariable") ||
+          (node.name.contains("ariable") && (option.name == "name" || option.name == "toName"));
+      if (!names_variable || option.is_expression || !resolved_text(option, context).contains('{'))
+        continue;
       variables_change_ = true;
       pin("a computed name of a variable");
     }
   }
-  for (const StepSpec& clause : node.clauses) inspect(clause, properties);
+  for (const StepSpec& clause : node.clauses) inspect(clause, context);
 }
 
 bool Placement::runs(Kind kind, const std::string& name) const {

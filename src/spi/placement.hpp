@@ -80,9 +80,10 @@ class Placement {
   bool recording() const { return recording_; }
   void set_place(const Location& where);
   void uses(const Registry& registry, PartKind kind, std::string_view name);
-  void evaluates(const Registry& registry, std::string_view language, std::string_view text);
+  void evaluates(const Registry& registry, std::string_view language, std::string_view text,
+                 const Reads& reads);
   // Notes the C++ functions and the shared variables in the options of a step or clause.
-  void inspect(const StepSpec& node, const PropertySource& properties);
+  void inspect(const StepSpec& node, BuildContext& context);
   bool source_is_shared() const;
   void add_source(std::string route) { sources_.push_back(std::move(route)); }
   std::shared_ptr<const Plan> decide(const RouteGraph& graph, size_t threads);
@@ -107,7 +108,7 @@ class Placement {
 
   Part& current() { return parts_[frames_.back().id]; }
   std::string numbered(std::string_view route);
-  void inspect_text(std::string_view text, bool is_script);
+  void note_variables(const Reads& reads);
   void link(const RouteGraph& graph);
   std::map<Id, std::string> reach(const Id& route, bool through_routes) const;
 

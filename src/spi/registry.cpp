@@ -65,7 +65,7 @@ void Registry::add_expander(ExpanderInfo info) {
 
 const FormatInfo* Registry::format(std::string_view name) const {
   const FormatInfo* const found = find_in(formats_, name);
-  if (found && watcher_) watcher_(PartKind::format, name, {});
+  if (found && watcher_) watcher_(PartKind::format, name, {}, {});
   return found;
 }
 
@@ -118,7 +118,7 @@ void Registry::bind_processor(std::string name, ProcessFunction function) {
 
 const ProcessFunction* Registry::processor(std::string_view name) const {
   const ProcessFunction* const found = find_in(processors_, name);
-  if (found && watcher_) watcher_(PartKind::function, name, {});
+  if (found && watcher_) watcher_(PartKind::function, name, {}, {});
   return found;
 }
 

@@ -86,6 +86,7 @@ bool SandboxedExpression::prepare(std::string_view language, const Config& optio
   ++scripts_loaded();
   source_name_ = options.text("source");
   source_ = expr::compile_source(source_name_);
+  reads_ |= reads_input_ ? source_->reads() : expr::without_body(source_->reads());
   suppress_ = options.flag("suppressExceptions");
   limits_ = {options.duration("maxCpuTime"), options.integer("maxMemory")};
   if (const std::string& name = options.text("resultType"); !name.empty() && !type_) {
@@ -119,10 +120,6 @@ Result<Value> SandboxedExpression::evaluate(const Exchange& exchange,
   }
   if (!out && suppresses(out.error())) return Value();
   return out;
-}
-
-bool SandboxedExpression::reads_body() const {
-  return source_->reads_body() || !extras_.empty() || text_.contains("body");
 }
 
 Result<Value> SandboxedExpression::input(const Exchange& exchange, const EvalScope& scope) const {

@@ -24,9 +24,7 @@ class SandboxedExpression : public Expression {
   bool prepare(std::string_view language, const Config& options, ExpressionError& error);
 
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const final;
-  bool reads_body() const final;
   ExpressionTraits traits() const final { return {.sandboxed = true}; }
-  virtual bool can_write_shared_variables() const { return false; }
 
  protected:
   virtual Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const = 0;
@@ -54,6 +52,7 @@ class SandboxedExpression : public Expression {
   // For headers, properties and variables: all that the text can use, if that is known.
   std::map<std::string, std::vector<std::string>, std::less<>> used_names_;
   std::optional<expr::TypeName> type_;
+  bool reads_input_ = true;   // prepare() then adds the source to `reads_`
   bool known_valid_ = false;  // prepare() need not start the child to check the text
   std::string source_name_;
 

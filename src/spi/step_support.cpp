@@ -57,7 +57,7 @@ OptionSpec enum_option(std::string name, std::vector<std::string> values, std::s
 }
 
 Config clause_config(const ConfigSpec& spec, const StepSpec& clause, BuildContext& context) {
-  Placement::of(context).inspect(clause, context.properties());
+  Placement::of(context).inspect(clause, context);
   return node_config(spec, clause.options, clause.where, context);
 }
 

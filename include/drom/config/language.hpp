@@ -46,8 +46,8 @@ class Languages {
                         const PropertySource& properties, Diagnostics& diagnostics,
                         ExpressionError& error) const;
 
-  // Told of each expression before it is compiled. Can be null.
-  std::function<void(std::string_view language, std::string_view text)> watcher;
+  // Told of each expression that is compiled. Can be null.
+  std::function<void(std::string_view language, std::string_view text, const Reads&)> watcher;
 
  private:
   std::vector<std::string> names_ = expression_languages();

@@ -13,6 +13,7 @@
 
 #include "drom/base/error.hpp"
 #include "drom/base/value.hpp"
+#include "drom/expr/reads.hpp"
 #include "drom/model/exchange.hpp"
 
 namespace drom {
@@ -52,14 +53,17 @@ struct ExpressionTraits {
 
 class Expression {
  public:
+  Expression() = default;
+  explicit Expression(Reads reads) : reads_(std::move(reads)) {}
   virtual ~Expression() = default;
   // Errors are ErrorKind::data. Must not wait.
   virtual Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const = 0;
   // As a predicate, by Camel's truth rules; the default evaluates and calls is_truthy().
   virtual Result<bool> matches(const Exchange& exchange, const EvalScope& scope) const;
   virtual ExpressionTraits traits() const { return {}; }
-  // False when the value is known not to depend on the body: a stream need not be read for it.
-  virtual bool reads_body() const { return true; }
+  // Everything, unless the constructor was given less.
+  const Reads& reads() const { return reads_; }
+  bool reads_body() const { return reads_.body; }
 
   // For the warnings about guesses. The engine sets it at load time.
   struct WrittenAs {
@@ -67,6 +71,9 @@ class Expression {
     const char* identifier = nullptr;  // "the key", if no part of the result may be missing
   };
   mutable WrittenAs written_as;
+
+ protected:
+  Reads reads_ = Reads::everything();
 };
 using ExpressionPtr = std::shared_ptr<const Expression>;
 

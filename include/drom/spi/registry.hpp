@@ -236,7 +236,7 @@ class Registry {
   T* find(std::string_view name) const {
     auto it = beans_.find({std::type_index(typeid(T)), std::string(name)});
     if (it == beans_.end()) return nullptr;
-    if (watcher_) watcher_(PartKind::bean, name, {});
+    if (watcher_) watcher_(PartKind::bean, name, {}, {});
     return static_cast<T*>(it->second.get());
   }
   // As find(), but a missing bean raises an error of the kind config.
@@ -271,7 +271,8 @@ class Registry {
   Registry for_another_thread() const;
   const std::vector<Error>& fill_errors() const { return fill_errors_; }
   // Reports each look-up of a bean, function or format, and each expression with its text.
-  using Watcher = std::function<void(PartKind kind, std::string_view name, std::string_view text)>;
+  using Watcher = std::function<void(PartKind kind, std::string_view name, std::string_view text,
+                                     const Reads&)>;
   // What is added from here on counts as made for each thread.
   void watch(const Watcher& watcher);
 

@@ -1,5 +1,6 @@
 #include "connectors/aws2_s3/endpoint.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/load/option_reads.hpp"
 #include "spi/load/usage_rules.hpp"
 #include "spi/span_names.hpp"
 #include "spi/traits.hpp"
@@ -50,9 +51,9 @@ class BucketEndpoint final : public Endpoint,
     out.effect = is("putObject") || is("copyObject") || is("deleteObject") ? SendEffect::repeatable
                                                                            : SendEffect::none;
     // Such a key differs in each attempt.
-    for (const char* const varying : {"exchangeId", "${id}", "date:now", "uuid", "random"})
-      if (is("putObject") && config_.text("keyName").contains(varying))
-        out.effect = SendEffect::each_time;
+    if (is("putObject") &&
+        text_reads(config_.text("keyName"), config_.where("keyName"), context_).varying)
+      out.effect = SendEffect::each_time;
     if (is("putObject")) out.channel = "s3:" + bucket_->name() + "/" + folder();
     out.key_header = dialect_.header("MessageKey");
     out.obeyed_headers = {std::string(dialect_.key_header)};

@@ -3,7 +3,6 @@
 #include "durable/group_store.hpp"
 #include "eip/holding_step.hpp"
 #include "eip/own_merge.hpp"
-#include "eip/step_reads.hpp"
 #include "eip/steps/aggregate/aggregate_options.hpp"
 #include "eip/steps/aggregate/group_content.hpp"
 #include "machines/aggregator.hpp"
@@ -297,12 +296,10 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
     problems.error("E0505", config.where("aggregationStrategy"),
                    "a group has no original message that this strategy could keep",
                    "use UseLatestAggregationStrategy or GroupedBodyAggregationStrategy");
-  const auto reads_of_first = [&](const char* text) {
-    return o.predicate && o.merge.collector && !o.eager &&
-           resolved_text(*spec.find("completionPredicate"), context).contains(text);
-  };
-  o.counts_first_body = reads_of_first("${body.size}") || reads_of_first("${body.size()}");
-  if (reads_of_first("${body"))
+  const bool sees_first = o.predicate && o.merge.collector && !o.eager;
+  o.counts_first_body = sees_first && o.predicate->reads().body_parts.contains("size()");
+  // Of a C++ function it is not known.
+  if (sees_first && o.predicate->reads_body() && o.predicate->reads() != Reads::everything())
     problems.warning(
         "E0505", config.where("completionPredicate"),
         "with this strategy, the predicate sees the body of the first message only",

@@ -5,7 +5,6 @@
 #include "eip/unbatched.hpp"
 #include "expr/abilities.hpp"
 #include "spi/attachments/postponed.hpp"
-#include "spi/sandboxed_expression.hpp"
 
 namespace drom {
 namespace {
@@ -54,10 +53,10 @@ ConfigSpec script_spec() {
 
 Step make_script(const StepSpec&, const Config& config, BuildContext& context) {
   const ExpressionPtr expression = config.expression("expression");
-  const auto* const sandboxed = dynamic_cast<const SandboxedExpression*>(expression.get());
-  Step step(std::make_unique<RunScript>(expression, sandboxed != nullptr));
-  Declarations::of(context).current().only_rewrites = sandboxed != nullptr;
-  if (sandboxed && !sandboxed->can_write_shared_variables()) return step;
+  const bool sandboxed = expression->traits().sandboxed;
+  Step step(std::make_unique<RunScript>(expression, sandboxed));
+  Declarations::of(context).current().only_rewrites = sandboxed;
+  if (sandboxed && !expression->reads().sets_shared_variables) return step;
   // A script can compute the names of the variables.
   return unbatched(std::move(step), context);
 }

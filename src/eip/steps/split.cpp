@@ -383,7 +383,10 @@ Step make_split(const StepSpec& spec, const Config& config, BuildContext& contex
   options.delimiter = config.text("delimiter");
   options.single = iequals(options.delimiter, "single");
   if (options.delimiter == "false") options.delimiter.clear();
-  options.reads_entries = reads_of(spec, context).entries;
+  options.reads_entries =
+      std::ranges::any_of(reads_of(spec, context).body_parts, [](std::string_view part) {
+        return is_among(part.substr(0, part.find('(')), {"key", "value", "getKey", "getValue"});
+      });
   options.collects = config.has("aggregationStrategy") &&
                      collects_a_list(config.text("aggregationStrategy"), context.registry());
   if (options.collects) check_collected_parts(spec, context);

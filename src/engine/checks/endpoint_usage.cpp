@@ -45,41 +45,12 @@ bool has_setting(const WrittenEndpoint& endpoint, std::string_view setting) {
          folded_name(value) == folded_name(setting.substr(equals + 1));
 }
 
-// What a function of Simple reads: "a" for header.a.trim(), and "file:name" for file:name.noext.
-std::string read_name(std::string_view function) {
-  for (const char* const start :
-       {"in.", "headerAs", "headers", "header", "exchangeProperty", "variables", "variable"})
-    if (function.starts_with(start)) function.remove_prefix(std::string_view(start).size());
-  function.remove_prefix(std::min(function.find_first_not_of(".:[('\""), function.size()));
-  return ascii_lower(function.substr(0, function.find_first_of(".,[])'\"")));
-}
-
-// True if `key` reads something, and nothing but these names. Of nested functions, the inner count.
+// True if `key` reads something, and nothing but these names.
 bool reads_only(const OptionText& key, const std::set<std::string>& names, BuildContext& context) {
-  const std::string resolved = resolved_text(key, context);
-  const std::string_view text = resolved;
-  const std::string language = key.is_expression ? key.expression.language : "simple";
-  if (language == "header" || language == "exchangeProperty" || language == "variable")
-    return names.contains(ascii_lower(trimmed(text)));
-  bool reads = false;
-  for (size_t at = text.find('{'); language == "simple" && at != kNone;) {
-    const size_t next = text.find('{', at + 1);
-    if (const size_t end = text.find('}', at); end < next) {
-      const std::string name = read_name(trimmed(text.substr(at + 1, end - at - 1)));
-      if (!names.contains(name) && name != "routeid") return false;
-      reads = reads || names.contains(name);
-    }
-    at = next;
-  }
-  return reads;
-}
-
-// A copy of a name is a name. A header that is overwritten is none, nor are the functions over it.
-void follow_value(const std::string& name, bool is_copy, std::set<std::string>& names) {
-  if (is_copy)
-    names.insert(name);
-  else if (names.erase(name) != 0)
-    std::erase_if(names, [](const std::string& one) { return one.find(':') != kNone; });
+  const Reads reads = option_reads(key, context);
+  Reads::Names all = reads.headers;
+  (all |= reads.properties) |= reads.variables;
+  return !reads.body && !reads.varying && !reads.outside && !all.empty() && all.within(names);
 }
 
 class EndpointUsage {
@@ -187,8 +158,11 @@ class ReusedNames {
       const OptionText* const key = step->find("expression");
       if (!key) continue;
       const StepTraits traits = traits_of(*step, context_.registry());
-      if (traits.role == StepRole::sets_value)
-        follow_value(ascii_lower(step->text("name")), reads_only(*key, names, context_), names);
+      // A copy of a name is a name, and a header that is overwritten is none.
+      if (traits.role == StepRole::sets_value && reads_only(*key, names, context_))
+        names.insert(ascii_lower(step->text("name")));
+      else if (traits.role == StepRole::sets_value)
+        names.erase(ascii_lower(step->text("name")));
       if (!traits.marks_duplicates || step->text("skipDuplicate") == "false" ||
           !reads_only(*key, names, context_))
         continue;

@@ -165,6 +165,16 @@ class Jq final : public SandboxedExpression, public Selection {
   void examine_text(ExpressionError& error) {
     const jq::Outline outline = jq::outline_of(text_);
     reads_input_ = !outline.begins_with_body;
+    // The exchange is reached only by the functions of the prelude, whose names cannot be computed.
+    const auto calls = [&](std::string_view name) {
+      return text_.contains(name) || text_.contains("_ask") || text_.contains("debug");
+    };
+    reads_ = {.body = calls("body"),
+              .headers = {.any = calls("header")},
+              .properties = {.any = calls("property")},
+              .variables = {.any = calls("variable")},
+              .shared_variables = calls("variable"),
+              .varying = calls("now")};
     has_both_spellings_ = outline.has_both_spellings;
     if (use_ == ExpressionUse::predicate && !outline.no_boolean.empty())
       error.warnings.push_back({code_of(Guess::no_boolean),
@@ -245,7 +255,6 @@ class Jq final : public SandboxedExpression, public Selection {
   std::vector<std::string> fields_;
   std::optional<jq::direct::Program> direct_;
   int64_t steps_max_ = 0;
-  bool reads_input_ = true;
   bool lists_ = false;
   bool has_both_spellings_ = false;
 };

@@ -130,6 +130,7 @@ class Lua final : public SandboxedExpression, public Script {
         *this, Guess::changed_value, JsonScalars::kDoubt, JsonScalars::kCure);
     for (const char* const table : {"headers", "properties", "variables"})
       if (auto names = fields_used(text_, table)) used_names_[table] = std::move(*names);
+    declare_reads(options.text("source").empty());
     return true;
   }
 
@@ -168,14 +169,26 @@ class Lua final : public SandboxedExpression, public Script {
     return {};
   }
 
-  // The name of a shared variable has a colon, so `variables.name` is none.
-  bool can_write_shared_variables() const override {
-    const std::string_view text = text_;
-    if (!uses_only_fields(text, "variables")) return true;
-    return text.contains("_G") || text.contains("_ENV");
+ private:
+  // A script reaches the exchange only by global names. It can set whatever it can read.
+  void declare_reads(bool input_is_body) {
+    const auto names_in = [&](std::string_view table) {
+      const auto used = fields_used(text_, table);
+      return used ? Reads::Names{.known = {used->begin(), used->end()}} : Reads::Names{.any = true};
+    };
+    const Reads::Names of_input = names_in("body"), variables = names_in("variables");
+    const bool shares = variables.any || std::ranges::any_of(variables.known, is_shared_variable);
+    const auto uses = [&](std::string_view global) { return !names_in(global).empty(); };
+    reads_input_ = !of_input.empty();
+    reads_ = {.body_parts = input_is_body ? of_input.known : std::set<std::string>(),
+              .headers = names_in("headers"),
+              .properties = names_in("properties"),
+              .variables = variables,
+              .shared_variables = shares,
+              .sets_shared_variables = shares,
+              .varying = uses("os") || uses("math") || uses("exchangeId")};
   }
 
- private:
   std::optional<Result<Value>> reply_in_process(const Value& script, const Exchange&,
                                                 const Sandbox::Ask& ask) const override {
     return in_process_->run(*script.as_bool(), ask);

@@ -20,7 +20,8 @@ struct NamedExpression {
 
 class Converted final : public Expression {
  public:
-  Converted(ExpressionPtr inner, expr::TypeName type) : inner_(std::move(inner)), type_(type) {}
+  Converted(ExpressionPtr inner, expr::TypeName type)
+      : Expression(inner->reads()), inner_(std::move(inner)), type_(type) {}
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
     const Result<Value> value = inner_->evaluate(exchange, scope);
     return value ? expr::convert(*value, type_) : value;

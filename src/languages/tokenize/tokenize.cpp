@@ -95,7 +95,11 @@ struct Settings {
 
 class Tokenize final : public Expression, public CuttingExpression {
  public:
-  explicit Tokenize(Settings settings) : settings_(std::move(settings)) {}
+  explicit Tokenize(Settings settings) : settings_(std::move(settings)) {
+    reads_ = settings_.source ? settings_.source->reads() : Reads{.body = true};
+    for (const ExpressionPtr& one : {settings_.token, settings_.end_token, settings_.group})
+      reads_ |= one->reads();
+  }
 
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
     const Result<std::unique_ptr<TextCutter>> made = make_cutter(exchange, scope);

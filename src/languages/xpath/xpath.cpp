@@ -90,6 +90,14 @@ class XPath final : public SandboxedExpression, public Selection {
     compile_arguments(":simple", error);
     compile_arguments(":properties", error);
     if (!error.what.empty()) return false;
+    // `$name` is a header, the body, a property or a variable of the exchange.
+    const bool has_names = text_.contains('$');
+    reads_ = {.body = text_.contains("body"),
+              .headers = {.any = has_names || text_.contains("header")},
+              .properties = {.any = has_names},
+              .variables = {.any = has_names}};
+    for (const auto& [name, argument] : extras_)
+      if (argument) reads_ |= argument->reads();
     const xpath::PathChecks checks(text_);
     std::ranges::copy(checks.warnings(), std::back_inserter(error.warnings));
     return true;

@@ -36,17 +36,6 @@ Result<milliseconds> read(const Value& deadline, const expr::ZonePtr& zone, Wall
   return std::chrono::ceil<milliseconds>(*moment - now);
 }
 
-// In the words of Simple; nullopt for a language whose reads cannot be told.
-std::optional<std::string> as_simple(const OptionText& written) {
-  if (!written.is_expression) return written.text;
-  const ExpressionSpec& spec = written.expression;
-  if (spec.native) return std::nullopt;
-  if (is_among(spec.language, {"simple", "constant"})) return spec.text;
-  if (is_among(spec.language, {"header", "exchangeProperty"}))
-    return "${" + spec.language + "." + spec.text + "}";
-  return std::nullopt;
-}
-
 }  // namespace
 
 Result<milliseconds> time_left(const Value& deadline, std::optional<milliseconds> timeout,
@@ -84,10 +73,10 @@ expr::ZonePtr check_deadline(const StepSpec& spec, const Config& config, BuildCo
                                 zone.error().hint);
     return nullptr;
   }
-  const std::optional<std::string> text = written ? as_simple(*written) : std::nullopt;
-  if (!text || text->find("${") != kNone || !config.expression("deadline")) return *zone;
+  const ExpressionPtr deadline = config.expression("deadline");
+  if (!deadline || deadline->reads() != Reads()) return *zone;
   const Result<Value> value =
-      config.expression("deadline")->evaluate(Exchange(), {context.env(), context.route_id(), ""});
+      deadline->evaluate(Exchange(), {context.env(), context.route_id(), ""});
   const Result<milliseconds> left =
       value ? time_left(*value, kTimeoutMax, *zone, context.clock().wall()) : milliseconds(0);
   if (!left)
@@ -104,20 +93,12 @@ bool is_guarded(std::span<const Rule> rules, size_t parent) {
   });
 }
 
-bool is_known_at_start(const StepSpec& spec, const Config& config,
-                       const std::set<std::string>& options) {
-  const std::optional<std::string> text = as_simple(*spec.find("deadline"));
-  const ExpressionPtr& compiled = config.expression("deadline");
-  if (!text || !compiled || compiled->reads_body() || text->find("{{") != kNone) return false;
-  const auto is_first = [&options](std::string_view read) {
-    const std::string_view name = read.substr(0, read.find_first_of("[}:+ "));
-    return is_among(name, {"exchangeProperty.SagaInput", "exchangeProperty.SagaInputHeaders"}) ||
-           (name.starts_with("header.") && options.contains(std::string(name.substr(7))));
-  };
-  for (const char* const place : {"header", "variable", "exchange"})
-    for (size_t at = text->find(place); at != kNone; at = text->find(place, at + 1))
-      if (!is_first(std::string_view(*text).substr(at))) return false;
-  return true;
+bool is_known_at_start(const Config& config, const std::set<std::string>& options) {
+  const ExpressionPtr deadline = config.expression("deadline");
+  if (!deadline) return false;
+  const Reads& reads = deadline->reads();
+  return !reads.body && reads.variables.empty() && reads.headers.within(options) &&
+         reads.properties.within({"SagaInput", "SagaInputHeaders"});
 }
 
 }  // namespace drom::saga

@@ -23,7 +23,6 @@ expr::ZonePtr check_deadline(const StepSpec& spec, const Config& config, BuildCo
 // For a wait in `parent` behind these rules: true if the route decides whether a saga gets there.
 bool is_guarded(std::span<const Rule> rules, size_t parent);
 // True if the deadline reads the first message or these `options` of the saga, and nothing else.
-bool is_known_at_start(const StepSpec& spec, const Config& config,
-                       const std::set<std::string>& options);
+bool is_known_at_start(const Config& config, const std::set<std::string>& options);
 
 }  // namespace drom::saga

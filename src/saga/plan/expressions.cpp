@@ -19,7 +19,8 @@ std::string key_of(const Value& stored) {
 // What keeps an expression from a table away from properties and the environment.
 class MessageOnly final : public Expression {
  public:
-  explicit MessageOnly(ExpressionPtr inner) : inner_(std::move(inner)) {}
+  explicit MessageOnly(ExpressionPtr inner)
+      : Expression(inner->reads()), inner_(std::move(inner)) {}
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
     return inner_->evaluate(exchange, {Env(scope.env), scope.route, scope.step});
   }
@@ -40,15 +41,6 @@ class MessageOnly final : public Expression {
 
   ExpressionPtr inner_;
 };
-
-bool reads_outside(const std::string& text) {
-  std::string tight;
-  std::ranges::copy_if(text, std::back_inserter(tight), [](char c) { return c != ' '; });
-  constexpr std::array kSigns{"{{",          "resource:",    "{env",       "{sys",
-                              "{properties", "global:",      "route:",     "group:",
-                              "{camelId",    "originalBody", "{routeGroup"};
-  return std::ranges::any_of(kSigns, [&](const char* sign) { return tight.contains(sign); });
-}
 
 // Null unless a built-in language can compile it without files, beans and plugins.
 ExpressionPtr compile(const Value& source) {
@@ -78,7 +70,11 @@ Value source_of(const OptionText& written, Use use) {
   }
   if (!options.empty()) out.set("options", std::move(options));
   if (use != Use::value) out.set("use", use == Use::list ? "list" : "condition");
-  return spec.native || reads_outside(all) || !compile(out) ? Value() : Value(std::move(out));
+  // Placeholders and files are resolved by the process that has the route.
+  if (spec.native || all.contains("{{") || all.contains("resource:")) return {};
+  const ExpressionPtr compiled = compile(out);
+  if (!compiled || compiled->reads().outside || compiled->reads().shared_variables) return {};
+  return out;
 }
 
 }  // namespace

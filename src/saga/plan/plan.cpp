@@ -173,9 +173,9 @@ class Reader {
     if (config.has("deadline")) {
       text.expressions = {
           expression(text.name + "/deadline", spec, config, "deadline", Use::value)};
-      if (!is_guarded(steps_.rules, in.parent) && is_known_at_start(spec, config, options_))
+      if (!is_guarded(steps_.rules, in.parent) && is_known_at_start(config, options_))
         plan_.deadlines.push_back(
-            {steps_.rules.size(), in_loop_ || has_events_ || !is_known_at_start(spec, config, {})});
+            {steps_.rules.size(), in_loop_ || has_events_ || !is_known_at_start(config, {})});
     }
     // It has no spans: nothing runs while a saga waits.
     const Places::Inside shown(context_, {.id = text.name + "/wait",

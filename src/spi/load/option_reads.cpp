@@ -1,0 +1,107 @@
+#include "spi/load/option_reads.hpp"
+
+#include <cctype>
+#include <map>
+
+#include "base/text.hpp"
+#include "config/placeholders.hpp"
+#include "config/resource.hpp"
+#include "drom/config/language.hpp"
+#include "expr/scan.hpp"
+#include "expr/variables.hpp"
+#include "spi/sandboxed_expression.hpp"
+
+namespace drom {
+namespace {
+
+// Compiles each text once, and leaves no trace in the plan of the route that is being built.
+class DeclaredReads {
+ public:
+  explicit DeclaredReads(BuildContext& context)
+      : context_(context), languages_(context.registry().languages()) {
+    languages_.watcher = nullptr;
+  }
+
+  // Null if the text does not compile.
+  static const Reads* of(const ExpressionSpec& spec, std::string_view text, BuildContext& context) {
+    return context.shared<DeclaredReads>([&] { return std::make_shared<DeclaredReads>(context); })
+        .find(spec, text);
+  }
+
+ private:
+  const Reads* find(const ExpressionSpec& spec, std::string_view text) {
+    const auto [known, is_new] =
+        known_.try_emplace({spec.language, std::string(text), spec.options});
+    const size_t scripts = scripts_loaded();
+    for (const ExpressionUse use : {ExpressionUse::value, ExpressionUse::predicate}) {
+      if (!is_new || known->second) break;
+      Diagnostics repeated;
+      ExpressionError error;
+      if (const auto compiled =
+              languages_.compile(spec, text, use, context_.properties(), repeated, error))
+        known->second = compiled->reads();
+    }
+    scripts_loaded() = scripts;
+    return known->second ? &*known->second : nullptr;
+  }
+
+  BuildContext& context_;
+  Languages languages_;
+  std::map<std::tuple<std::string, std::string, ExpressionOptions>, std::optional<Reads>> known_;
+};
+
+// A log text such as "route: done" names none.
+void add_shared_names(std::string_view text, Reads& out) {
+  for (size_t at = 0; at < text.size(); ++at) {
+    const bool in_word = at > 0 && std::isalnum(static_cast<unsigned char>(text[at - 1])) != 0;
+    if (in_word || !is_shared_variable(text.substr(at))) continue;
+    if (text.substr(text.find(':', at) + 1).starts_with(' ')) continue;
+    out.shared_variables = true;
+    out.variables.known.emplace(text.substr(at, text.find_first_of("&} ", at) - at));
+  }
+}
+
+}  // namespace
+
+Reads text_reads(std::string_view text, const Location& where, BuildContext& context) {
+  const ExpressionSpec simple{"simple", {}, where, nullptr};
+  Reads out;
+  add_shared_names(text, out);
+  // The functions after such a block can call those that it defines.
+  const bool is_whole = trimmed(text).starts_with("$init{");
+  for (size_t at = 0; (at = text.find('$', at)) != kNone; ++at) {
+    if (!is_whole && expr::function_start(text, at) == 0) continue;
+    const size_t end = is_whole ? text.size() : expr::function_end(text, at);
+    if (end == kNone) break;
+    // What does not compile is a mistake, or belongs to another syntax, as ${HOME} in a command.
+    if (const Reads* const one = DeclaredReads::of(simple, text.substr(at, end - at), context))
+      out |= *one;
+    at = end - 1;
+  }
+  return out;
+}
+
+Reads option_reads(const OptionText& option, BuildContext& context) {
+  if (option.expression.native) return option.expression.native->reads();
+  if (option.data && !option.is_expression) return {};
+  const std::string text = resolved_text(option, context);
+  if (!option.is_expression) return text_reads(text, option.where, context);
+  const Reads* const declared = DeclaredReads::of(option.expression, text, context);
+  return declared ? *declared : Reads::everything();
+}
+
+std::string resolved_text(const OptionText& option, BuildContext& context) {
+  const std::string& written = option.is_expression ? option.expression.text : option.text;
+  if (option.data) return written;
+  Diagnostics repeated;
+  std::optional<std::string> text =
+      option.is_expression
+          ? resolve_placeholders(written, context.properties(), option.where, repeated,
+                                 syntax_of(option.expression.language))
+          : resolve_placeholders(written, context.properties(), option.where, repeated);
+  if (text && option.is_expression)
+    text = read_resource(std::move(*text), option.expression.where, repeated);
+  return text.value_or(written);
+}
+
+}  // namespace drom
