@@ -238,6 +238,7 @@ def lint(files):
         found += check_rig(path, text)
         if path in product:
             found += lint_architecture.check_source(path, product[path])
+            found += lint_architecture.check_spellings(path, text)
         lines = text.split("\n")
         for line, rule, message in found:
             excuse = ALLOWED.search(lines[line - 1]) or ALLOWED.search(lines[max(line - 2, 0)])

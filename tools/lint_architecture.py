@@ -1,6 +1,6 @@
 """Rules for the ways in which parts talk to each other: docs/architecture.md lists every optional interface
 and attachment, their numbers do not rise, wrappers forward every virtual function, and no decision depends on
-the wording of an error."""
+the wording of an error or on the spelling of an expression."""
 
 import re
 from collections.abc import Iterator, Mapping
@@ -30,6 +30,22 @@ CONTRACTS = ("include/drom/spi/processor.hpp", "include/drom/spi/endpoint.hpp")
 # An exemption names the server's text that is read, or says that nothing is decided.
 WORDING = re.compile(r'\b(?:what|hint|message\(\))\.(?:r?find|starts_with|ends_with|contains)\('
                      r'|(?:error|failure|refusal|problem|why)_?(?:\(\))?(?:\.|->)(?:what|hint|message\(\))\s*[=!]=')
+
+# A search for what an expression reads, a piece of Simple that can only serve such a search, or any search in the
+# text of an option's expression. The languages themselves, which parse their texts, are exempt.
+READ = r"(?:in\.|body|header|variable|exchange|jq\(|jsonpath\(|xpath\()"
+SEARCH = r"\b(?:r?find|contains|starts_with|ends_with|has)\("
+SPELLING = re.compile(rf'{SEARCH}\s*"(?:\$?\{{{READ}|(?:body|header|variable)[.\[])'
+                      rf'|"\$\{{{READ}[\w.(]*"(?=\s*[,}}])'
+                      rf'|\bexpression\.text\b[^;\n]*\.{SEARCH}')
+LANGUAGES = ("src/expr/", "src/languages/")
+
+
+def check_spellings(path: str, text: str) -> Iterator[Finding]:
+    """`text` is a file of the product with its strings."""
+    for match in () if path.startswith(LANGUAGES) else SPELLING.finditer(text):
+        yield (line_of(text, match.start()), "expression-text",
+               "ask Expression::reads() or option_reads(), and do not search the text of an expression")
 
 
 def classes(code: str) -> Iterator[tuple[re.Match[str], str]]:

@@ -59,6 +59,9 @@ BAD = [
     ("plugin-name", "src/sql/a.cpp", '  if (step.name == "split") f();\n'),
     ("plugin-name", "src/sql/a.cpp", 'f("http.status");\n'),
     ("plugin-name", "src/eip/steps/a.cpp", 'f("CamelHttpPath");\n'),
+    ("expression-text", "src/eip/a.cpp", '  if (text.contains("${body")) f();\n'),
+    ("expression-text", "src/eip/a.cpp", '  for (const char* root : {"${in.body", "${jq("}) f(root);\n'),
+    ("expression-text", "src/eip/a.cpp", "  if (option.expression.text.find(word) != kNone) f();\n"),
     ("dialect", "src/saga/a.cpp", "  if (database.dialect() == sql::Dialect::mysql) f();\n"),
     ("dialect", "src/sql/dialect/a.cpp", "  switch (dialect) { case Dialect::mysql: f(); }\n"),
     ("dialect", "src/outbox/table/dialect/a.cpp", "  if (&syntax == &sql::kMysql) f();\n"),
@@ -164,6 +167,8 @@ BAD = [
 ]
 
 GOOD = [
+    ("src/eip/a.cpp", '  if (uri.contains("${")) warn("write ${body.id}", "${header." + name);\n'),
+    ("src/expr/a.cpp", '  if (text.starts_with("${body")) f();\n'),
     ("src/eip/old.cpp", "struct Seat {};\n"),
     ("src/eip/a.cpp", "struct Seat;\nint f(const Seat& seat) {\n  std::shared_ptr<Lane> lane = their_place();\n  return trouble();\n}\n"),
     ("src/sql/dialect/mysql/a.cpp", '  if (dialect == Dialect::mysql) f(kMysql, "SELECT 1 LIMIT 1");\n'),

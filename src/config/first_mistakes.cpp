@@ -149,6 +149,7 @@ void check_filtered_list(const ExpressionSpec& written, Diagnostics& diagnostics
   const auto names_form = [](const auto& option) {
     return is_among(option.first, {"resultType", "unpackArray", "option"});
   };
+  // lint: allow(expression-text) the warning is about how a path is written
   if ((written.language != "jsonpath" && !written.text.starts_with("${jsonpath(")) ||
       !expr::selects_by_filter(written.text) || std::ranges::any_of(written.options, names_form))
     return;

@@ -17,6 +17,7 @@ bool steps_are_branches(std::string_view owner) {
 
 bool steps_mention(StepSpan steps, std::string_view word) {
   const auto has_word = [&](const OptionText& option) {
+    // lint: allow(expression-text) steps are nested before beans exist, so nothing compiles yet
     return (option.is_expression ? option.expression.text : option.text).find(word) != kNone;
   };
   return std::ranges::any_of(steps, [&](const StepSpec& step) {

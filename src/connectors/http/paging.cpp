@@ -48,6 +48,7 @@ ConfigSpec paging_spec() {
 
 // A condition hides whether it is false or finds nothing. Null unless `text` is one ${...}.
 ExpressionPtr value_of_condition(std::string_view text) {
+  // lint: allow(expression-text) it asks for one form, which is also valid as a value
   if (!text.starts_with("${body") || text.find('}') != text.size() - 1) return nullptr;
   ExpressionError unused;  // the condition itself was compiled
   return compile_expression("simple", text, ExpressionUse::value, unused);

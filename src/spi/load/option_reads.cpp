@@ -14,41 +14,28 @@
 namespace drom {
 namespace {
 
-// Compiles each text once, and leaves no trace in the plan of the route that is being built.
-class DeclaredReads {
- public:
-  explicit DeclaredReads(BuildContext& context)
-      : context_(context), languages_(context.registry().languages()) {
-    languages_.watcher = nullptr;
-  }
+// By language, text and options.
+struct KnownReads : std::map<std::tuple<std::string, std::string, ExpressionOptions>, Reads> {};
 
-  // Null if the text does not compile.
-  static const Reads* of(const ExpressionSpec& spec, std::string_view text, BuildContext& context) {
-    return context.shared<DeclaredReads>([&] { return std::make_shared<DeclaredReads>(context); })
-        .find(spec, text);
+// Null if the text does not compile. It leaves no trace in the plan of the route that is being built.
+const Reads* declared_reads(const ExpressionSpec& spec, std::string_view text,
+                            BuildContext& context) {
+  auto& known = context.shared<KnownReads>(std::make_shared<KnownReads>);
+  const KnownReads::key_type key{spec.language, text, spec.options};
+  if (const auto found = known.find(key); found != known.end()) return &found->second;
+  Languages languages = context.registry().languages();
+  languages.watcher = nullptr;
+  const size_t scripts = scripts_loaded();
+  ExpressionPtr compiled;
+  for (const ExpressionUse use : {ExpressionUse::value, ExpressionUse::predicate}) {
+    Diagnostics repeated;
+    ExpressionError error;
+    if (!compiled)
+      compiled = languages.compile(spec, text, use, context.properties(), repeated, error);
   }
-
- private:
-  const Reads* find(const ExpressionSpec& spec, std::string_view text) {
-    const auto [known, is_new] =
-        known_.try_emplace({spec.language, std::string(text), spec.options});
-    const size_t scripts = scripts_loaded();
-    for (const ExpressionUse use : {ExpressionUse::value, ExpressionUse::predicate}) {
-      if (!is_new || known->second) break;
-      Diagnostics repeated;
-      ExpressionError error;
-      if (const auto compiled =
-              languages_.compile(spec, text, use, context_.properties(), repeated, error))
-        known->second = compiled->reads();
-    }
-    scripts_loaded() = scripts;
-    return known->second ? &*known->second : nullptr;
-  }
-
-  BuildContext& context_;
-  Languages languages_;
-  std::map<std::tuple<std::string, std::string, ExpressionOptions>, std::optional<Reads>> known_;
-};
+  scripts_loaded() = scripts;
+  return compiled ? &known.emplace(key, compiled->reads()).first->second : nullptr;
+}
 
 // A log text such as "route: done" names none.
 void add_shared_names(std::string_view text, Reads& out) {
@@ -74,7 +61,7 @@ Reads text_reads(std::string_view text, const Location& where, BuildContext& con
     const size_t end = is_whole ? text.size() : expr::function_end(text, at);
     if (end == kNone) break;
     // What does not compile is a mistake, or belongs to another syntax, as ${HOME} in a command.
-    if (const Reads* const one = DeclaredReads::of(simple, text.substr(at, end - at), context))
+    if (const Reads* const one = declared_reads(simple, text.substr(at, end - at), context))
       out |= *one;
     at = end - 1;
   }
@@ -86,7 +73,7 @@ Reads option_reads(const OptionText& option, BuildContext& context) {
   if (option.data && !option.is_expression) return {};
   const std::string text = resolved_text(option, context);
   if (!option.is_expression) return text_reads(text, option.where, context);
-  const Reads* const declared = DeclaredReads::of(option.expression, text, context);
+  const Reads* const declared = declared_reads(option.expression, text, context);
   return declared ? *declared : Reads::everything();
 }
 

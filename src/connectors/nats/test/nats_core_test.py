@@ -46,6 +46,12 @@ class Core(Case):
         drom.post("send", "done", fail="no")
         self.until(lambda: [message.data for message in seen], [b"done", b"done"])
 
+    def test_a_reply_is_read_in_any_spelling(self):
+        self.nats.listen("upper", bytes.upper)
+        readers = [{"simple": "${trim()}"}, {"simple": "${string:exchange.message.body}"}, {"lua": "body"}, {"jq": "body | ."}]
+        drom = self.start(BEANS, *(served(f"ask{n}", transacted({"to": core("upper")}, {"setBody": one})) for n, one in enumerate(readers)))
+        self.assertEqual([drom.post(f"ask{n}", "tea") for n in range(len(readers))], ["TEA"] * len(readers))
+
     def test_tracing_yields_where_the_message_is_full(self):
         seen = self.nats.listen("a")
         traced(self.start, served("send", send())).post("send", "x" * (2**20 - 20))
