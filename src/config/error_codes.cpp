@@ -188,6 +188,8 @@ constexpr ErrorCode kCodes[] = {
      "A `drom.history.*` property has a value that it cannot have."},
     {"E0621", "the history has no data source",
      "The history is on, and there is no data source, or several and `drom.history.dataSource` names none of them."},
+    {"E0630", "a process of an old release is running",
+     "An error at the start. A process shares an outbox, sagas, groups or timers only with the previous release and later ones."},
     {"E0701", "a server is not reached",
      "From `drom doctor`: no connection, or no answer in time."},
     {"E0702", "a login or a right is refused",

@@ -50,8 +50,7 @@ std::string is_alive(const sql::Syntax& syntax, std::string_view resource, std::
 
 async<Result<milliseconds>> leased_for(sql::Database& database, std::string table,
                                        std::string resource) {
-  const Result<std::string> prefix =
-      co_await sql::lease_prefix_in_use(database, std::move(table), resource);
+  const Result<std::string> prefix = co_await sql::lease_prefix(database, std::move(table));
   if (!prefix) co_return prefix.error();
   const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
   List params{*prefix + resource};
@@ -99,7 +98,11 @@ async<Result<void>> BucketOwner::open() {
   const Result<std::string> prefix = co_await sql::lease_prefix(database_, options_.table);
   if (!prefix) co_return prefix.error();
   table_.set_prefix(*prefix);
-  Result<void> renewed = co_await renew();
+  Result<void> renewed;
+  if (lock_) renewed = co_await lock_file();
+  // The holder of the lock file is alone, whatever heartbeats dead processes have left.
+  if (renewed && (!lock_ || !lock_->held())) renewed = co_await table_.check_releases();
+  if (renewed) renewed = co_await renew();
   if (!renewed) co_return renewed;
   open_ = true;
   tasks_.spawn(resource(), leave_after(renewal_.run(until_renewal(lease_, shard_.clock))));
@@ -144,8 +147,6 @@ async<Result<void>> BucketOwner::renew() {
   Result<LeaseAnswer> answer = co_await table_.update(std::move(request), options_.lease, takeover);
   if (!answer) co_return answer.error();
   answer->asked = asked;
-  if (!std::exchange(stands_back_, answer->stands_back) && stands_back_)
-    shard_.log.warn(resource(), sql::kStandsBack);
   const std::vector<int64_t> before = serving();
   lease_.granted(*answer, shard_.clock.steady());
   if (answer->went_back) {

@@ -84,7 +84,6 @@ class BucketOwner {
   PeriodicTask renewal_;
   TaskGroup tasks_;
   uint64_t steps_back_ = 0;
-  bool stands_back_ = false;
   bool open_ = false;
 };
 

@@ -42,9 +42,8 @@ struct LeaseAnswer {
   SteadyTime asked{};         // taken before the request was sent
   std::vector<Holding> held;  // renewed and claimed
   int relays = 1;
-  bool stands_back = false;  // for a process of an earlier release; nothing is held
-  bool went_back = false;    // the database has lost commits; all tokens are new
-  int64_t kept = 0;          // then the last serial that it still has (sql/witness.hpp)
+  bool went_back = false;  // the database has lost commits; all tokens are new
+  int64_t kept = 0;        // then the last serial that it still has (sql/witness.hpp)
 };
 
 class BucketLease {

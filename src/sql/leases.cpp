@@ -5,7 +5,6 @@
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/driver.hpp"
-#include "sql/lease_names.hpp"
 
 namespace drom::sql {
 namespace {
@@ -14,6 +13,27 @@ namespace {
 constexpr int64_t kTermLeasesMax = 30;
 constexpr milliseconds kTermExtraMax = std::chrono::minutes(5);
 constexpr int64_t kForgetEvery = 16;  // renewals; the statement reads the whole table
+
+// The token of a heartbeat is the release of its process: 6000 for 0.6.0, and 1002003 for 1.2.3.
+constexpr int64_t release_number(std::string_view version) {
+  int64_t number = 0, part = 0;
+  for (const char c : version) {
+    if (c == '.') number = (number + std::exchange(part, 0)) * 1000;
+    if (c != '.') part = part * 10 + (c - '0');
+  }
+  return number + part;
+}
+
+constexpr int64_t kRelease = release_number(DROM_VERSION);
+constexpr std::string_view kOldestBeside = "0.5.0";  // the previous release
+// These two tokens record no release. Both 0.4.0 and 0.5.0 write the second, so it counts as 0.5.0.
+constexpr int64_t kUpTo030 = 0, kUnrecorded = 1;
+
+std::string release_text(int64_t number) {
+  if (number == kUpTo030) return "0.3.0 or earlier";
+  return std::to_string(number / 1'000'000) + "." + std::to_string(number / 1000 % 1000) + "." +
+         std::to_string(number % 1000);
+}
 
 std::string all_buckets() {
   std::string out;
@@ -36,6 +56,7 @@ Leases::Statements::Statements(const Syntax& syntax) {
                        {"lease_end", own.lease_end()},
                        {"expired", syntax.is_past("expires_at")},
                        {"l_expired", syntax.is_past("l.expires_at")},
+                       {"release", std::to_string(kRelease)},
                        {"all", all_buckets()},
                        {"last", std::to_string(kLeaseBuckets - 1)},
                        {"count", std::to_string(kLeaseBuckets)}};
@@ -55,11 +76,10 @@ Leases::Statements::Statements(const Syntax& syntax) {
       "UPDATE drom_lease SET token = CASE WHEN token > $3{bigint} THEN token ELSE $3{bigint} END + 1{owned} AND (SELECT m.n FROM "
       "(SELECT count(*) AS n FROM drom_lease AS w WHERE w.resource = $4{text} AND w.bucket = -2 "
       "AND w.owner = {server}) AS m) = 0");
-  // The token 1 says that this owner knows long terms.
-  heartbeat = text(upsert_lease(syntax, "VALUES ({member}, -1, $4{text}, 1, {expires})",
+  heartbeat = text(upsert_lease(syntax, "VALUES ({member}, -1, $4{text}, {release}, {expires})",
                                 {"owner", "token", "expires_at"}));
-  count_owners = text("SELECT count(*), min(token) FROM drom_lease WHERE bucket = -1 AND " +
-                      own.is_member() + " AND NOT {expired}");
+  count_owners = text("SELECT count(*) FROM drom_lease WHERE bucket = -1 AND " + own.is_member() +
+                      " AND NOT {expired}");
   keep = text(own.keep_buckets());
   end_terms = text(own.end_terms());
   seed = text(own.seed_buckets());
@@ -78,22 +98,47 @@ Leases::Leases(Database& database, std::string resource, std::string owner)
       owner_(std::move(owner)),
       witness_(database, "#" + owner_) {}
 
+async<Result<void>> Leases::check_releases() {
+  // The heartbeats that end_terms() writes for dead owners name no process.
+  Command read{
+      "SELECT resource, owner, token FROM drom_lease WHERE bucket = -1 AND owner <> '' AND NOT " +
+          syntax_.is_past("expires_at"),
+      {}};
+  // The lease of a file is long. Whoever has the buckets is alive, since a successor takes them all.
+  if (syntax_.embedded)
+    read.sql += " AND resource IN (SELECT resource || '@' || owner FROM drom_lease)";
+  const Result<Rows> live = co_await run_lease(database_, std::move(read));
+  if (!live) co_return live.error();
+  for (size_t i = 0; i < live->rows.size(); ++i) {
+    const Object row = live->object(i);
+    const std::string_view member = row.find("resource")->raw();
+    const std::string_view resource = member.substr(0, member.rfind('@'));
+    const int64_t token = integer(*row.find("token"));
+    const int64_t release = token == kUnrecorded ? release_number("0.5.0") : token;
+    // Releases up to 0.2.0 put no schema before a resource.
+    if (release >= release_number(kOldestBeside) || (resource != resource_ && resource != bare_))
+      continue;
+    co_return Error(ErrorKind::config,
+                    "the process " + row.find("owner")->to_text() + " of release " +
+                        release_text(release) + " works on " + bare_ +
+                        ", and " DROM_VERSION " runs only beside " + std::string(kOldestBeside) +
+                        " or later [E0630]",
+                    "stop that process, or upgrade it to " + std::string(kOldestBeside) +
+                        " first; a process that was killed counts until its lease has expired");
+  }
+  co_return Result<void>();
+}
+
 async<Result<LeaseAnswer>> Leases::update(LeaseRequest request, milliseconds duration,
                                           Takeover takeover) {
   const int64_t ms = duration.count();
   const bool alone = takeover == Takeover::any;
-  Result<bool> stands_back = false;
-  if (resource_ != bare_) stands_back = co_await earlier_release_holds(database_, bare_);
-  if (!stands_back) co_return std::move(stands_back.error());
   Result<void> ended;
   if (request.claim > 0 && !sql_.end_terms.empty()) ended = co_await end_terms();
   if (!ended) co_return std::move(ended.error());
   std::vector<Command> commands;
   commands.push_back(witness_.advance());
-  if (*stands_back) {
-    request.claim = 0;
-    commands.push_back({sql_.release_all, {resource_, owner_}});
-  } else if (!request.release.empty()) {
+  if (!request.release.empty()) {
     const std::vector<int64_t> buckets(request.release.begin(), request.release.end());
     commands.push_back({sql_.release, {resource_, owner_, id_list(syntax_.dialect, buckets)}});
   }
@@ -119,15 +164,13 @@ async<Result<LeaseAnswer>> Leases::update(LeaseRequest request, milliseconds dur
   if (!results) co_return std::move(results.error());
   LeaseAnswer answer;
   answer.ok = true;
-  answer.stands_back = *stands_back;
   for (size_t i = first_held; i + 1 < results->size(); ++i)
     for (const List& row : (*results)[i].rows)
       answer.held.push_back({static_cast<int>(integer(row[0])), integer(row[1])});
   // The heartbeats of dead owners must not make the only live one share.
   if (!alone && !results->back().rows.empty())
     answer.relays = static_cast<int>(integer(results->back().rows[0][0]));
-  for (const List& row : results->back().rows)
-    renewals_ = integer(row.back()) > 0 ? renewals_ + 1 : 0;
+  ++renewals_;
   for (const Holding& holding : answer.held) token_max_ = std::max(token_max_, holding.token);
   if (witness_.confirm(results->front()) && !kept_) co_return answer;
   Result<void> started = co_await start_anew(answer);

@@ -1,10 +1,9 @@
 // The table drom_lease: which process holds which hash buckets of a resource, with a fencing token.
 // Executes the requests of the BucketLease state machine. A row with bucket -1 is the heartbeat of
-// a live owner, and names its process. The database's clock decides expiry. One call at a time; event loop thread.
+// a live owner, and names its process and release. The database's clock decides expiry. One call at a time; event loop thread.
 //
 // Where each write leaves a row version for vacuum, a renewal writes the heartbeat, and the buckets
-// get a long term. Whoever claims first ends the terms of owners without a heartbeat. Releases up to
-// 0.3.0 wait for the whole term, so it is short while one of them runs.
+// get a long term. Whoever claims first ends the terms of owners without a heartbeat.
 #pragma once
 
 #include <optional>
@@ -34,6 +33,9 @@ class Leases {
   // Each update() advances it. The owner's other writes can, too, to notice a shorter step back.
   Witness& witness() { return witness_; }
 
+  // Call at the start. Fails with `config` if a live owner of the resource is of a release that is
+  // too old to run beside this one.
+  async<Result<void>> check_releases();
   // Releases, renews and claims. The caller sets LeaseAnswer::asked. After an error any part of the
   // request can have taken effect.
   async<Result<LeaseAnswer>> update(LeaseRequest request, milliseconds duration, Takeover takeover);
@@ -75,7 +77,7 @@ class Leases {
   std::string bare_, resource_, owner_;
   Witness witness_;
   int64_t token_max_ = 0;
-  int64_t renewals_ = 0;  // in a row, among owners that know long terms
+  int64_t renewals_ = 0;
   bool bound_ = false;
   std::optional<int64_t> kept_;  // by a step back that the caller has not been told of
 };
@@ -85,7 +87,7 @@ async<Result<void>> prepare_leases(Database& database, bool create);
 
 struct LeaseHolder {
   std::string resource;
-  std::string process;  // PID@HOST; the owner's id for a release before 0.2.0
+  std::string process;  // PID@HOST
 };
 // The live owners. One that keeps no heartbeat is listed if it calls itself "ID PID@HOST".
 async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database);

@@ -132,15 +132,27 @@ TEST_P(SqlLeases, ALongTermSparesWritesAndEndsWithTheHeartbeat) {
     EXPECT_EQ(update("b", {{}, 4}).held.size(), 4U);
     EXPECT_EQ(renew(0), 60U);
     EXPECT_EQ(update("b", {{}, 4}).held.size(), 4U);
-
-    run("UPDATE drom_lease SET token = 0 WHERE resource = 'sagas@b'");  // as of release 0.3.0
-    renew(0);
-    renew(0);
-    EXPECT_EQ(
-        number(
-            "SELECT count(*) FROM drom_lease WHERE bucket >= 0 AND expires_at > now() + interval '1 hour'"),
-        0);
   }
+}
+
+TEST_P(SqlLeases, AStartIsRefusedOnlyBesideALiveOwnerOfAnOldRelease) {
+  update("b", {{}, 4});
+  EXPECT_GE(number("SELECT token FROM drom_lease WHERE resource = 'sagas@b'"), 6000);
+  const auto beside = [&](const std::string& change, const char* resource = "sagas") {
+    run("UPDATE drom_lease SET " + change + " WHERE resource = 'sagas@b'");
+    Leases leases(*database, resource, "a");
+    leases.set_prefix("shop.");
+    const Result<void> checked = harness.run(leases.check_releases());
+    return checked ? std::string() : checked.error().what;
+  };
+  EXPECT_EQ(beside("token = token"), "");
+  EXPECT_EQ(beside("token = 1"), "");
+  EXPECT_EQ(beside("token = 1002003"), "");
+  EXPECT_TRUE(beside("token = 4001").contains("of release 0.4.1 works on sagas"));
+  EXPECT_TRUE(beside("token = 0").contains("of release 0.3.0 or earlier"));
+  EXPECT_TRUE(beside("token = 0").ends_with("[E0630]"));
+  EXPECT_EQ(beside("token = 0", "saga"), "");
+  EXPECT_EQ(beside("expires_at = '2000-01-01'"), "");
 }
 
 TEST_P(SqlLeases, LiveHoldersAreNamedByTheirProcess) {

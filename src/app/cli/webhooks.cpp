@@ -151,14 +151,8 @@ void add_operation(CLI::App& parent, const Operation& operation, int& exit_code)
 }
 
 async<Result<void>> prepare_webhooks(sql::Database& database, std::string name, bool create) {
-  const Result<void> ready = co_await durable::prepare(
-      database, webhooks::Tables::required(name), create, webhooks::Tables::init_command(name));
-  if (!ready) co_return ready;
-  webhooks::Tables tables(database, name);
-  const Result<std::optional<Error>> lacks = co_await tables.extend(create);
-  if (!lacks) co_return lacks.error();
-  if (const std::optional<Error>& cause = *lacks) co_return *cause;
-  co_return Result<void>();
+  const webhooks::Tables tables(database, std::move(name));
+  co_return co_await tables.prepare(create);
 }
 
 }  // namespace

@@ -86,8 +86,7 @@ async<Result<Status>> status(sql::Database& database, TableShape shape) {
   const Syntax& syntax = Syntax::of(database.dialect());
   std::vector<sql::Command> commands = backlog_commands(syntax, shape);
   const size_t own = commands.size();
-  const Result<std::string> prefix =
-      co_await sql::lease_prefix_in_use(database, shape.table, shape.table);
+  const Result<std::string> prefix = co_await sql::lease_prefix(database, shape.table);
   if (!prefix) co_return prefix.error();
   commands.push_back({"SELECT v.state, count(*), max(" + syntax.age_ms("v.created_at") + ")" +
                           from_view(syntax, shape) + " GROUP BY v.state",
@@ -146,7 +145,7 @@ async<Result<bool>> has_relay(sql::Database& database, std::string table) {
                      " AND owner <> '' AND NOT " + syntax.is_past(syntax.stores.lease_end()) +
                      syntax.any_order() + syntax.limit(1);
   const std::string bare = table.substr(0, table.find(':'));  // of a log_resource()
-  const Result<std::string> prefix = co_await sql::lease_prefix_in_use(database, bare, bare);
+  const Result<std::string> prefix = co_await sql::lease_prefix(database, bare);
   if (!prefix) co_return prefix.error();
   List params{*prefix + table};
   const Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(params));

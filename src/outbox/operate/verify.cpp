@@ -142,8 +142,7 @@ class Verifier {
 
   async<Result<void>> leases() {
     const std::string past = syntax_.is_past(syntax_.stores.lease_end());
-    const Result<std::string> prefix =
-        co_await sql::lease_prefix_in_use(database_, shape_.table, shape_.table);
+    const Result<std::string> prefix = co_await sql::lease_prefix(database_, shape_.table);
     if (!prefix) co_return prefix.error();
     List params{*prefix + shape_.table};
     Result<sql::Rows> rows =

@@ -6,7 +6,6 @@
 #include "rt/failpoint.hpp"
 #include "sql/column.hpp"
 #include "sql/driver.hpp"
-#include "sql/lease_names.hpp"
 #include "sql/replication.hpp"
 
 namespace drom::outbox {
@@ -71,11 +70,6 @@ Checkpoints::Checkpoints(sql::Database& database, Log& log, const LogOptions& op
 // A load always takes a new token. That waits for a checkpoint in flight and fences later ones, so
 // the checkpoint read next is final.
 async<Result<bool>> Checkpoints::take_lease(bool load) {
-  if (!options_.lease_prefix.empty()) {
-    const Result<bool> earlier = co_await sql::earlier_release_holds(database_, options_.table);
-    if (!earlier) co_return earlier;
-    if (*earlier) co_return held_ = false;
-  }
   if (!held_) {
     // Check first, so that a standby relay does not write.
     Result<sql::Rows> other = co_await database_.execute(statements_.lease_peek, owner_params());

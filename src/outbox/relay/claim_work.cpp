@@ -244,8 +244,6 @@ class ClaimWork {
     const size_t unmarked_max = r_.options.in_flight_max + 2 * r_.options.policy.mark_max;
     if (std::ranges::any_of(answer.held, inherited)) co_await r_.crashes.arm(unmarked_max);
     r_.monitor.report(Access::lease, answer.ok, failure);
-    if (answer.ok && !std::exchange(stands_back_, answer.stands_back) && stands_back_)
-      r_.log.warn(r_.options.uri, sql::kStandsBack);
     const int held = r_.machine().held_buckets();
     r_.step(answer);
     if (answer.went_back && !tenants_) co_await recent_.report_table(shape_, answer.kept);
@@ -414,7 +412,6 @@ class ClaimWork {
   PeriodicTask revival_;
   std::unique_ptr<Alarm> lease_over_;
   std::vector<std::string> unread_;
-  bool stands_back_ = false;
   bool opened_before_ = false;
   bool warned_of_replay_ = false;
   bool holds_documents_ = false;  // of a log with a json column, as texts

@@ -120,13 +120,16 @@ class OutboxStore final : public RelayStore {
 };
 
 async<Result<void>> OutboxStore::open() {
-  if (!syntax_.embedded) co_return Result<void>();
+  if (!syntax_.embedded) co_return co_await leases_.check_releases();
   const Result<std::string> file = co_await sql::sqlite_file(database_);
   if (!file) co_return file.error();
   // A database in memory belongs to this process; its leases are enough.
-  if (!file->empty())
-    lock_ = std::make_unique<sql::RelayLock>(sql::relay_lock_path(*file, options_.shape.table));
-  co_return Result<void>();
+  if (file->empty()) co_return Result<void>();
+  lock_ = std::make_unique<sql::RelayLock>(sql::relay_lock_path(*file, options_.shape.table));
+  const Result<bool> alone = lock_->try_acquire();
+  // The holder of the lock file is alone. If the file cannot be locked, lease() reports that.
+  if (!alone || *alone) co_return Result<void>();
+  co_return co_await leases_.check_releases();
 }
 
 async<LeaseAnswer> OutboxStore::lease(LeaseRequest request, Error* failure) {

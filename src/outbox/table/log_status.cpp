@@ -97,7 +97,7 @@ async<Result<std::optional<LogStatus>>> log_status(sql::Database& database, std:
   if (!*there) co_return Out(std::nullopt);
   const LogStatements statements = make_log_statements(table);
   std::vector<sql::Command> commands;
-  const Result<std::string> prefix = co_await sql::lease_prefix_in_use(database, table, table);
+  const Result<std::string> prefix = co_await sql::lease_prefix(database, table);
   if (!prefix) co_return prefix.error();
   commands.push_back({statements.last_mark, {}});
   commands.push_back({statements.sizes, {}});

@@ -229,8 +229,7 @@ async<Result<std::vector<WorkView::Saga>>> WorkView::read(std::vector<std::strin
       syntax, kSagas,
       {{"phase", kPhaseOfRow}, {"alive", durable::is_alive(syntax, "$2", "s.runner")}})};
   durable::Trip trip(syntax.dialect);
-  const Result<std::string> prefix =
-      co_await sql::lease_prefix_in_use(store_.database(), "drom_saga", resource_of(service_));
+  const Result<std::string> prefix = co_await sql::lease_prefix(store_.database(), "drom_saga");
   if (!prefix) co_return prefix.error();
   trip.add(select, {service_, *prefix + resource_of(service_)}, List(ids.begin(), ids.end()));
   const Result<std::vector<List>> rows = co_await trip.read(store_.database());

@@ -53,8 +53,7 @@ async<Result<RolloutFacts>> read_facts(sql::Database& database, std::string serv
   const Result<sql::Rows> found = co_await database.execute(select, List());
   if (!found) co_return found.error();
   RolloutFacts out;
-  const Result<std::string> prefix =
-      co_await sql::lease_prefix_in_use(database, "drom_saga", resource_of(service));
+  const Result<std::string> prefix = co_await sql::lease_prefix(database, "drom_saga");
   if (!prefix) co_return prefix.error();
   const std::string heartbeat = *prefix + resource_of(service) + "@";
   for (const List& row : found->rows) {

@@ -2,7 +2,6 @@
 
 #include "durable/stored_message.hpp"
 #include "expr/guess.hpp"
-#include "rt/virtual_time.hpp"
 #include "saga/plan/plan_specs.hpp"
 #include "saga/run/blocks.hpp"
 #include "saga/run/run.hpp"
@@ -47,8 +46,6 @@ ORDER BY created_at DESC {LIMIT $5{bigint}})";
 constexpr const char* kIsSpent =
     R"(SELECT CASE WHEN body IS NULL THEN 1 ELSE 0 END FROM drom_saga_event
 WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}} AND event = $4{text} AND message_id = $5{text})";
-constexpr const char* kLead = R"(SELECT max(created_at) - {now} FROM drom_saga_event
-WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}})";
 constexpr const char* kStanding =
     R"(SELECT s.id, s.status, s.step, s.last_error, t.state, t.error, t.input
 FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.state IN ('rejected', 'result')
@@ -132,40 +129,24 @@ Error no_saga(const Address& at) {
 
 // Runs the saga if it waits. It looks after the commit of the signal, as a saga that begins to wait
 // looks for signals after its own.
-// Release 0.4.0 orders the signals of different events by the clock alone. So the sender is not
-// answered before the clock has caught up with the lead that a burst has given to created_at.
 class Nudge final : public DeferredAction {
  public:
-  Nudge(Node& node, Address address, bool has_choices)
-      : node_(node), address_(std::move(address)), has_choices_(has_choices) {}
+  Nudge(Node& node, Address address) : node_(node), address_(std::move(address)) {}
 
   async<Result<void>> run() override {
-    co_await wake();
-    if (!has_choices_) co_return Result<void>();
-    const sql::Command select =
-        node_.store.command(kLead, {address_.service, address_.name, address_.correlation});
-    const Result<sql::Rows> found = co_await node_.store.query(select);
-    const int64_t lead = found ? found->rows.at(0).at(0).to_int().value_or(0) : 0;
-    // A longer one comes from a clock that has stepped back.
-    if (lead > 0 && lead <= 2 * kSignalsMax && !VirtualTime::of(node_.shard.io).passed_ms)
-      co_await node_.shard.clock.sleep(milliseconds(lead + 1));
-    co_return Result<void>();
-  }
-
- private:
-  async<> wake() {
     const Result<Store::Summary> saga = co_await node_.store.find(address_, nullptr);
     // After an error recovery finds the signal.
-    if (!saga || !saga->listens) co_return;
+    if (!saga || !saga->listens) co_return Result<void>();
     Record record;
     record.id = saga->id;
     const Exchange outside;
     co_await Run::follow(std::make_shared<Run>(node_, std::move(record)), outside);
+    co_return Result<void>();
   }
 
+ private:
   Node& node_;
   Address address_;
-  bool has_choices_;  // several of its events can be awaited at once
 };
 
 }  // namespace
@@ -313,7 +294,7 @@ async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange) {
                                           : "undo what the signal reports");
     node.shard.log.warn(at.name, text);
   }
-  auto nudge = std::make_unique<Nudge>(node, at, !wait.is_straight());
+  auto nudge = std::make_unique<Nudge>(node, at);
   if (!exchange.unit) co_return co_await nudge->run();
   exchange.unit->defer(std::move(nudge));
   co_return Result<void>();

@@ -23,9 +23,7 @@ CopyGuard::CopyGuard(const Tables& tables, std::optional<std::string> environmen
       own_name_(tables.syntax().catalog.own_name()),
       question_(tables.text("SELECT environment, place, " + own_name_ + " FROM {home}")) {}
 
-void CopyGuard::ask(durable::Trip& trip) const {
-  if (tables_.is_extended()) trip.add(question_, {});
-}
+void CopyGuard::ask(durable::Trip& trip) const { trip.add(question_, {}); }
 
 void CopyGuard::judge(std::vector<List>& rows) {
   home_.clear();
@@ -53,7 +51,6 @@ async<Result<void>> CopyGuard::read(Exchange& caller) {
 }
 
 async<Result<void>> CopyGuard::check(Exchange& caller) {
-  if (!tables_.is_extended()) co_return Result<void>();
   Result<void> done = co_await read(caller);
   if (!done || !home_.empty() || environment_.empty()) co_return done;
   done = co_await write(caller, false);
@@ -76,8 +73,7 @@ async<Result<void>> CopyGuard::write(Exchange& caller, bool anew) {
 }
 
 async<Result<std::string>> CopyGuard::claim(Exchange& caller) {
-  Result<void> done;
-  if (tables_.is_extended()) done = co_await write(caller, true);
+  Result<void> done = co_await write(caller, true);
   if (done) done = co_await check(caller);
   if (!done) co_return done.error();
   co_return home_;

@@ -41,8 +41,6 @@ async<Result<Value>> make_link(Loaded& call) {
   if (const Value back = call.argument("returnUrl"); !back.is_null()) {
     if (!back.raw().starts_with("https://") && !back.raw().starts_with("http://"))
       co_return refusal(400, "returnUrl must begin with https:// or http://");
-    const Result<void> ready = co_await require_extension(call);
-    if (!ready) co_return ready.error();
     params.push_back(back);
     insert =
         "INSERT INTO {links} (digest, customer, expires_at, return_url) VALUES ($1, $2, $3, $4)";
@@ -58,7 +56,7 @@ async<Result<Link>> link_of_token(Service& service, Exchange& caller, std::strin
   if (!ready) co_return ready.error();
   List params{to_hex(login::sha256(token)), stored_time(service.now())};
   const Result<std::vector<List>> rows = co_await service.tables().read(
-      caller, "SELECT customer, {?return_url} FROM {links} WHERE digest = $1 AND expires_at > $2",
+      caller, "SELECT customer, return_url FROM {links} WHERE digest = $1 AND expires_at > $2",
       std::move(params));
   if (!rows) co_return rows.error();
   co_return rows->empty() ? Link() : Link{rows->front()[0].to_text(), rows->front()[1].to_text()};

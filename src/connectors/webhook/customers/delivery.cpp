@@ -81,18 +81,12 @@ async<Result<void>> enqueue(Service& service, Exchange& caller,
   co_return Result<void>();
 }
 
-// A record fits both forms, since the column `url` can be added while it waits.
 durable::ListSql log_statement(const Tables& tables) {
-  const bool url = tables.is_extended();
-  return {tables.text(
-              std::string(
-                  "INSERT INTO {attempts} (endpoint, customer, endpoint_id, event_id, event_type, "
+  return {
+      tables.text("INSERT INTO {attempts} (endpoint, customer, endpoint_id, event_id, event_type, "
                   "event_key, attempt, outcome, sent_at, status, duration, error, answer, "
-                  "body, content_type") +
-              (url ? ", url" : "") + ") VALUES "),
-          std::string("(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ") +
-              (url ? "?, ?)" : "coalesce(?, ?))"),
-          ""};
+                  "body, content_type, url) VALUES "),
+      "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", ""};
 }
 
 List log_record(const EndpointRow& endpoint, const Event& event, const Attempt& attempt,
@@ -123,7 +117,7 @@ List log_record(const EndpointRow& endpoint, const Event& event, const Attempt& 
 std::string LoggedAttempt::select(bool with_body) {
   return std::string(
              "SELECT seq, endpoint, endpoint_id, event_id, event_type, event_key, customer, attempt, "
-             "outcome, sent_at, status, duration, error, answer, content_type, {?url}") +
+             "outcome, sent_at, status, duration, error, answer, content_type, url") +
          (with_body ? ", body" : "") + " FROM {attempts} ";
 }
 

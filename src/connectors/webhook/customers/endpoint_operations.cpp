@@ -75,14 +75,13 @@ async<Result<void>> add_headers_and_login(Loaded& call, Object& columns) {
     return plain.empty() ? Value() : Value(call.keyring.seal(to_json(plain)));
   };
   if (call.arguments.find("headers")) columns.set("headers", sealed(*headers));
-  if (!call.arguments.find("login") || (login->empty() && !call.tables().is_extended()))
-    co_return Result<void>();
+  if (!call.arguments.find("login")) co_return Result<void>();
   if (std::string url(login_field(*login, "tokenUrl")); !url.empty()) {
     const Result<void> fit = co_await call.service.check_url(std::move(url), "tokenUrl");
     if (!fit) co_return refusal(400, fit.error().what);
   }
   columns.set("login", sealed(*login));
-  co_return co_await require_extension(call);
+  co_return Result<void>();
 }
 
 Result<Value> stored_types(const Loaded& call) {
@@ -176,11 +175,10 @@ async<Result<Value>> set_state(Loaded& call, const char* state) {
 }
 
 async<Result<Value>> set_lock(Loaded& call, int64_t locked) {
-  Result<void> written = co_await require_extension(call);
   std::vector<sql::Command> update{
       {call.tables().text("UPDATE {endpoints} SET locked = $2 WHERE seq = $1"),
        {call.named().number, locked}}};
-  if (written) written = co_await write_rows(call, std::move(update));
+  const Result<void> written = co_await write_rows(call, std::move(update));
   co_return co_await as_it_is_now(call, written);
 }
 

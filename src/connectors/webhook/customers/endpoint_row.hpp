@@ -15,7 +15,7 @@ struct EndpointRow {
   // Followed by a WHERE clause.
   static constexpr const char* kSelect =
       "SELECT seq, customer, id, url, secret, old_secret, headers, old_secret_until, event_types, "
-      "description, rate_limit, state, failing_since, last_error, {?login}, {?older_secrets}, {?locked} FROM {endpoints} ";
+      "description, rate_limit, state, failing_since, last_error, login, older_secrets, locked FROM {endpoints} ";
   EndpointRow(const List& columns, const Keyring& keyring, const http::WebhookNames& names);
 
   std::string label() const { return "endpoint " + id + " of customer " + customer; }

@@ -317,13 +317,6 @@ async<Result<void>> end_turn(Loaded& call) {
   co_return co_await unit->commit();
 }
 
-async<Result<void>> require_extension(Loaded& call) {
-  const Result<void> ready = co_await call.service.require_extension();
-  if (ready) co_return ready;
-  co_return refusal(409, call.by_customer ? "the sender does not offer this yet"
-                                          : "this cannot be stored: " + ready.error().message());
-}
-
 std::optional<Error> barred_by_lock(const Loaded& call, const EndpointRow& row, const char* what) {
   if (!call.by_customer || !row.locked_by_operator) return std::nullopt;
   return refusal(403, "the sender has locked the endpoint " + valid_utf8(row.id) +

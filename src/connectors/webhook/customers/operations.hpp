@@ -73,8 +73,6 @@ async<Result<void>> load_endpoint(Loaded& call);
 async<Result<void>> take_turn(Loaded& call);
 // Commits, unless the transaction is the caller's. perform() calls it at the end.
 async<Result<void>> end_turn(Loaded& call);
-// For what the tables of release 0.3.0 cannot store.
-async<Result<void>> require_extension(Loaded& call);
 // The refusal of a customer who wants to do this with an endpoint that the operator has locked.
 std::optional<Error> barred_by_lock(const Loaded& call, const EndpointRow& row, const char* what);
 Error locked_out(const EndpointRow& row);

@@ -59,15 +59,12 @@ async<Result<Value>> rotate_secret(Loaded& call) {
   // An old secret that no key opens would keep the endpoint locked.
   std::string assignments = std::string("old_secret = ") +
                             (call.named().locked ? "NULL" : "secret") +
-                            ", secret = $2, old_secret_until = $3";
-  if (call.tables().is_extended()) {
-    // A receiver that has missed so many changes most likely has one of the first.
-    Object older;
-    for (const auto& [text, end] : still_signing(call, call.named()))
-      if (keep > 0 && older.size() + 1 < kOldSecretsMax) older.set(text, end);
-    params.push_back(older.empty() ? Value() : Value(call.keyring.seal(to_json(older))));
-    assignments += ", older_secrets = $4";
-  }
+                            ", secret = $2, old_secret_until = $3, older_secrets = $4";
+  // A receiver that has missed so many changes most likely has one of the first.
+  Object older;
+  for (const auto& [text, end] : still_signing(call, call.named()))
+    if (keep > 0 && older.size() + 1 < kOldSecretsMax) older.set(text, end);
+  params.push_back(older.empty() ? Value() : Value(call.keyring.seal(to_json(older))));
   done = co_await update_endpoint(call, std::move(assignments), std::move(params));
   if (done) done = co_await load_endpoint(call);
   if (!done) co_return done.error();

@@ -16,7 +16,6 @@ constexpr size_t kAnswerBytesKept = 1024;
 constexpr size_t kIdleConnections = 256;
 constexpr size_t kUrlBytesMax = 2000;
 constexpr size_t kUnknownTypesMax = 100;
-constexpr milliseconds kExtendEvery = std::chrono::minutes(1);
 
 async<> stop_own_client(std::shared_ptr<http::HttpClient> client) { co_await client->stop(); }
 
@@ -28,7 +27,9 @@ Service::Service(Tables tables, Settings settings, BuildContext& context)
       shard_(context.shard()),
       queue_(settings_.queue),
       client_(std::make_shared<http::HttpClient>(shard_.io, shard_.clock)),
-      tokens_(context, client_) {
+      tokens_(context, client_),
+      endpoints_by_seq_{tables_.text(std::string(EndpointRow::kSelect) + "WHERE seq IN (")},
+      log_(log_statement(tables_)) {
   client_->log_to(shard_.log);
   context.on_stop("webhooks " + tables_.name(),
                   [client = client_] { return stop_own_client(client); });
@@ -37,37 +38,9 @@ Service::Service(Tables tables, Settings settings, BuildContext& context)
 async<Result<void>> Service::prepare() {
   Result<void> ready = co_await time_.synchronize();
   if (prepared_ || !ready) co_return ready;
-  ready =
-      co_await durable::prepare(tables_.database(), Tables::required(tables_.name()),
-                                settings_.queue.create_table, Tables::init_command(tables_.name()));
-  if (ready) ready = co_await extend();
-  if (ready && unextended_ && !settings_.environment.empty()) {
-    ready = *unextended_;
-    ready.error().what = "the option environment needs a table, but " + ready.error().what;
-  }
+  ready = co_await tables_.prepare(settings_.queue.create_table);
   prepared_ = ready.ok();
   co_return ready;
-}
-
-async<Result<void>> Service::extend() {
-  extend_at_ = shard_.clock.steady() + kExtendEvery;
-  const Result<std::optional<Error>> lacks = co_await tables_.extend(settings_.queue.create_table);
-  if (!lacks) co_return lacks.error();
-  if (!std::exchange(unextended_, *lacks) && unextended_)
-    shard_.log.warn(tables_.queue(),
-                    "there are no logins, locks or several old secrets, and attempts lack their "
-                    "URL: " +
-                        unextended_->message());
-  endpoints_by_seq_ = {tables_.text(std::string(EndpointRow::kSelect) + "WHERE seq IN (")};
-  log_ = log_statement(tables_);
-  co_return Result<void>();
-}
-
-async<Result<void>> Service::require_extension() {
-  Result<void> done;
-  if (unextended_ && shard_.clock.steady() >= extend_at_) done = co_await extend();
-  if (done && unextended_) co_return *unextended_;
-  co_return done;
 }
 
 async<Result<std::shared_ptr<const Keyring>>> Service::keyring() {

@@ -68,7 +68,7 @@ class Service {
   const durable::QueueWriter& queue() const { return queue_; }
 
   CopyGuard& guard() { return guard_; }
-  // These two follow Tables::is_extended(). The first is followed by a list of seq.
+  // It is followed by a list of seq.
   const durable::ListSql& endpoints_by_seq() const { return endpoints_by_seq_; }
   const durable::ListSql& log() const { return log_; }
   EndpointRow read_row(const List& columns, const Keyring& keyring) const {
@@ -80,8 +80,6 @@ class Service {
 
   // Creates or checks the tables, once, and keeps now() in step.
   async<Result<void>> prepare();
-  // For what needs the columns that release 0.3.0 lacks. Fails with the cure.
-  async<Result<void>> require_extension();
   // Follows the vault.
   async<Result<std::shared_ptr<const Keyring>>> keyring();
   // Signs and sends. `trace` has the headers of the trace.
@@ -101,7 +99,6 @@ class Service {
   std::deque<std::pair<SteadyTime, int64_t>> deleted;
 
  private:
-  async<Result<void>> extend();
   Result<http::ClientOptions> options_for(const http::Target& target) const;
   async<Result<http::Response>> send(const EndpointRow& endpoint, const Event& event,
                                      const Headers& trace, std::string token);
@@ -118,8 +115,6 @@ class Service {
   ReceiverTokens tokens_;
   CopyGuard guard_{tables_, settings_.environment, shard_.clock};
   durable::ListSql endpoints_by_seq_, log_;
-  std::optional<Error> unextended_;
-  SteadyTime extend_at_{};
   std::set<std::string> unknown_types_;
   size_t posting_ = 0;
   std::string key_words_;

@@ -164,7 +164,7 @@ Result<void> read_notices(const Config& config, BuildContext& context, Settings&
   return {};
 }
 
-// `drom ddl` prints all, but the tables of release 0.3.0 pass `drom doctor`.
+// `drom doctor` does not miss the columns that the start adds.
 void add_checks(const Tables& tables, const Settings& settings, const Location& where,
                 BuildContext& context) {
   const auto needs_of = [&](const std::vector<sql::Table>& some) {
@@ -172,9 +172,9 @@ void add_checks(const Tables& tables, const Settings& settings, const Location& 
                                 Tables::init_command(tables.name()));
   };
   std::vector<sql::TableNeed> needs = needs_of(Tables::all(tables.name()));
-  const std::vector<sql::TableNeed> required = needs_of(Tables::required(tables.name()));
-  for (size_t i = 0; i < required.size(); ++i) needs[i].columns = required[i].columns;
-  needs.back().optional = settings.environment.empty();
+  const std::vector<sql::TableNeed> first = needs_of(Tables::first_form(tables.name()));
+  if (settings.queue.create_table)
+    for (size_t i = 0; i < first.size(); ++i) needs[i].columns = first[i].columns;
   sql::add_table_check(context, tables.database(), "webhooks " + tables.name(), where,
                        std::move(needs));
 }

@@ -66,7 +66,7 @@ Result<void> Tables::check_name(const std::string& name) {
 }
 
 std::vector<sql::Table> Tables::all(const std::string& name) {
-  std::vector<sql::Table> out = required(name);
+  std::vector<sql::Table> out = first_form(name);
   for (const LaterColumn& column : kLaterColumns)
     std::ranges::find(out, "drom_" + name + "_" + column.table, &sql::Table::name)
         ->columns.push_back(std::string(column.name) + " " + column.type);
@@ -75,7 +75,10 @@ std::vector<sql::Table> Tables::all(const std::string& name) {
 }
 
 // A statement can fail because another process was faster, so only the catalog counts.
-async<Result<std::optional<Error>>> Tables::extend(bool create) {
+async<Result<void>> Tables::prepare(bool create) const {
+  const Result<void> ready =
+      co_await durable::prepare(database_, first_form(name_), create, init_command(name_));
+  if (!ready) co_return ready;
   Result<std::vector<std::string>> missing = co_await missing_in(*this);
   std::optional<Error> failure;
   while (create && missing && !missing->empty()) {
@@ -88,19 +91,17 @@ async<Result<std::optional<Error>>> Tables::extend(bool create) {
     create = missing && missing->size() < before;
   }
   if (!missing) co_return missing.error();
-  extended_ = missing->empty();
-  if (extended_) co_return std::optional<Error>();
+  if (missing->empty()) co_return Result<void>();
   std::string statements = separated(*missing, "");
   std::ranges::replace(statements, '\n', ' ');
-  co_return std::optional(
-      Error(failure && !is_known_refusal(*failure) ? failure->kind : ErrorKind::config,
-            "the tables of " + name_ + " are those of release 0.3.0" +
-                (failure ? ", and cannot be changed: " + failure->what : ""),
-            "let their owner run `" + init_command(name_) +
-                " --url URL --apply`, or this: " + statements));
+  co_return Error(failure && !is_known_refusal(*failure) ? failure->kind : ErrorKind::config,
+                  "the tables of " + name_ + " are those of release 0.3.0" +
+                      (failure ? ", and cannot be changed: " + failure->what : ""),
+                  "let their owner run `" + init_command(name_) +
+                      " --url URL --apply`, or this: " + statements);
 }
 
-std::vector<sql::Table> Tables::required(const std::string& name) {
+std::vector<sql::Table> Tables::first_form(const std::string& name) {
   std::vector<sql::Table> out = {
       {.name = "drom_" + name + "_endpoints",
        .columns =
@@ -134,9 +135,6 @@ std::vector<sql::Table> Tables::required(const std::string& name) {
 std::string Tables::queue() const { return std::string(durable::kLinesPrefix) + name_; }
 
 std::string Tables::text(std::string pattern) const {
-  for (const LaterColumn& column : kLaterColumns)
-    pattern = sql::fill(std::move(pattern),
-                        {{std::string("?") + column.name, extended_ ? column.name : "NULL"}});
   return durable::statement(syntax_, std::move(pattern),
                             {{"endpoints", table("endpoints")},
                              {"attempts", table("attempts")},

@@ -16,8 +16,8 @@ class Tables {
   static Result<void> check_name(const std::string& name);
   // With those of the durable queue.
   static std::vector<sql::Table> all(const std::string& name);
-  // The same without the columns and the table that release 0.3.0 lacks.
-  static std::vector<sql::Table> required(const std::string& name);
+  // The same as release 0.3.0 has made them, without the columns and the table that prepare() adds.
+  static std::vector<sql::Table> first_form(const std::string& name);
   static std::string init_command(const std::string& name) {
     return "drom webhooks init --name " + name;
   }
@@ -27,13 +27,11 @@ class Tables {
   const std::string& name() const { return name_; }
   std::string queue() const;
   std::string table(const char* kind) const { return "drom_" + name_ + "_" + kind; }
-  // durable::statement(), with the words {endpoints}, {attempts}, {links} and {home}. A column
-  // that is not required is read as {?name}.
+  // durable::statement(), with the words {endpoints}, {attempts}, {links} and {home}.
   std::string text(std::string pattern) const;
 
-  // Looks for what is not required, and with `create` adds it. Returns why it is missing, if it is.
-  async<Result<std::optional<Error>>> extend(bool create);
-  bool is_extended() const { return extended_; }
+  // Checks the tables, and with `create` adds what is missing. An error names the statements to run.
+  async<Result<void>> prepare(bool create) const;
 
   // These join the unit of work of `caller`, if it has one.
   durable::Trip trip(const Exchange& caller) const;
@@ -52,7 +50,6 @@ class Tables {
   sql::Database& database_;
   const sql::Syntax& syntax_;
   std::string name_;
-  bool extended_ = false;
 };
 
 inline int64_t stored_time(WallTime time) { return time.time_since_epoch() / milliseconds(1); }

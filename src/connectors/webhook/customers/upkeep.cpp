@@ -96,8 +96,6 @@ async<Result<milliseconds>> Upkeep::tidy() {
 }
 
 async<Result<void>> Upkeep::guard() {
-  // The start has warned of tables that lack columns.
-  [[maybe_unused]] const Result<void> extended = co_await service_.require_extension();
   Exchange nobody;
   const Result<void> checked = co_await service_.guard().check(nobody);
   const std::string& objection = service_.guard().objection();

@@ -66,7 +66,8 @@ TenantStore::TenantStore(const OutboxServices& services, const OutboxOptions& op
 }
 
 async<Result<void>> TenantStore::open() {
-  const Result<void> ready = co_await sql::prepare_leases(s_.database, options_.create_table);
+  Result<void> ready = co_await sql::prepare_leases(s_.database, options_.create_table);
+  if (ready) ready = co_await leases_.check_releases();
   if (!ready) co_return ready;
   co_return co_await tenants_.refresh();
 }

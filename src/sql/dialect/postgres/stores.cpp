@@ -93,10 +93,9 @@ WHERE b.resource = $1{text} AND b.owner = e.owner AND b.bucket = ANY (ARRAY(SELE
         "set_config('jit', 'off', true), "
         "set_config('idle_in_transaction_session_timeout', '60s', true)) = ''",
     .only_lock = " WHERE false",
-    // The shared lock keeps out release 0.2.0.
     .take_turn =
-        "SELECT 1 FROM pg_advisory_xact_lock_shared($1::bigint), "
-        "pg_advisory_xact_lock('drom_group'::regclass::oid::integer, hashint8($1::bigint))",
+        "SELECT 1 FROM pg_advisory_xact_lock('drom_group'::regclass::oid::integer, "
+        "hashint8($1::bigint))",
     .turn_by_number = true,
     .delete_members =
         "DELETE FROM drom_group_member WHERE group_id = ANY (ARRAY(SELECT id FROM drom_timer{0}))",
