@@ -12,6 +12,7 @@ import lint_architecture
 import lint_coroutines
 from lint_dialects import check_dialects, dialect_names
 from lint_layers import LAYERS, check_plugin_names, check_step_names, connector_names, forbidden, layer_of, step_names
+from lint_leases import check_lease_writes
 from lint_rig import check_rig
 from lint_text import blank, line_of
 from lint_unity import check_private_names
@@ -233,6 +234,7 @@ def lint(files):
                 found += check_plugin_names(path, text, connectors)
                 found += check_step_names(path, text, steps)
                 found += check_dialects(path, text, codes[path], dialects)
+                found += check_lease_writes(path, text)
         if path.endswith((".hpp", ".cpp", ".py")):
             found += check_words(path, codes.get(path, text), old)
         found += check_rig(path, text)

@@ -68,6 +68,11 @@ BAD = [
     ("dialect", "src/outbox/relay/a.cpp", "  if (dialect != kLogDialect) f();\n"),
     ("dialect", "src/durable/a.cpp", "  using enum sql::Dialect;\n"),
     ("dialect", "src/app/a.cpp", '  if (to_string(dialect) == "mysql") f();\n'),
+    ("lease-write", "src/saga/a.cpp", '  f("DELETE FROM drom_lease WHERE resource = $1");\n'),
+    ("lease-write", "src/saga/a.cpp", '  f("{insert} drom_lease (resource) VALUES ($1)");\n'),
+    ("lease-write", "src/sql/a.cpp", '  f("UPDATE "\n    "drom_lease SET token = 1");\n'),
+    ("lease-write", "src/outbox/table/dialect/mysql/a.cpp", '  f(R"(insert into\ndrom_lease VALUES (1))");\n'),
+    ("lease-write", "src/durable/a.cpp", "  f(sql::upsert_lease(syntax, rows, {}));\n"),
     ("dialect-sql", "src/saga/a.cpp", '  f("SELECT 1 FROM t LIMIT 1");\n'),
     ("dialect-sql", "src/outbox/relay/a.cpp", '  f(R"(INSERT INTO t VALUES (1)\nON CONFLICT DO NOTHING)");\n'),
     ("layer", "src/dsl/a.cpp", '#include "connectors/http/http.hpp"\n'),
@@ -174,6 +179,8 @@ GOOD = [
     ("src/sql/dialect/mysql/a.cpp", '  if (dialect == Dialect::mysql) f(kMysql, "SELECT 1 LIMIT 1");\n'),
     ("src/outbox/table/dialect/mysql/a.cpp", "  f(sql::kMysql);\n"),
     ("src/sql/mysql/a.cpp", "  return Dialect::mysql;\n"),
+    ("src/sql/lease/a.cpp", '  f("DELETE FROM drom_lease");\n'),
+    ("src/saga/a.cpp", '  f("SELECT 1 FROM drom_lease");  // no DELETE FROM drom_lease\n'),
     ("src/sql/dialect/dialects.cpp", "  return kMysql;\n"),
     ("src/sql/dialect/a.hpp", HEADER + "extern const Syntax kMysql;\n"),
     ("src/saga/a.cpp", '  if (syntax.rowids) f("SELECT 1 {LIMIT 1}");  // Dialect::mysql has LIMIT\n'),
@@ -280,7 +287,7 @@ class LintTest(unittest.TestCase):
     def test_each_rule_has_a_bad_sample(self):
         source = "".join((Path(__file__).parent / name).read_text(encoding="utf-8")
                          for name in ("lint.py", "lint_coroutines.py", "lint_layers.py", "lint_architecture.py",
-                                      "lint_dialects.py"))
+                                      "lint_dialects.py", "lint_leases.py"))
         rules = set(lint.BANNED) | set(re.findall(r'(?:yield \w[^"\n]*, |yield \(|Problem\([^"\n]*, )"([a-z-]+)"', source))
         self.assertGreater(len(rules), 18)
         self.assertEqual(rules - {rule for rule, _, _ in BAD}, set())

@@ -8,7 +8,7 @@
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "rt/process_stats.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 
 namespace drom::admin {
 

@@ -4,7 +4,8 @@
 
 #include "base/text.hpp"
 #include "rt/virtual_time.hpp"
-#include "sql/lease_names.hpp"
+#include "sql/lease/prefix.hpp"
+#include "sql/lease/rows.hpp"
 
 namespace drom::durable {
 namespace {
@@ -125,11 +126,8 @@ async<Result<void>> BucketOwner::lock_file() {
   const Result<bool> locked = lock_->try_acquire();
   if (!locked) co_return locked.error();
   if (!*locked) co_return Result<void>();
-  List params{resource()};
-  const Result<sql::Rows> ended = co_await database_.execute(
-      "DELETE FROM drom_lease WHERE bucket = -1 AND resource IN "
-      "(SELECT resource || '@' || owner FROM drom_lease WHERE resource = $1)",
-      std::move(params));
+  const Result<sql::Rows> ended =
+      co_await database_.run(sql::lease_rows::end_heartbeats(resource()));
   if (ended) co_return Result<void>();
   lock_->release();
   co_return ended.error();

@@ -7,7 +7,7 @@
 #include "drom/spi/build_context.hpp"
 #include "rt/periodic_task.hpp"
 #include "rt/task_group.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 #include "sql/relay_lock.hpp"
 
 namespace drom::durable {

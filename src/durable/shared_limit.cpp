@@ -18,20 +18,6 @@ constexpr milliseconds kReturnWaitMax{2000};
 constexpr milliseconds kFailurePause{100};
 constexpr int kFailuresMax = 3;
 
-constexpr const char* kReadPermits =
-    "SELECT bucket, CASE WHEN {expired} THEN 0 ELSE 1 END, {left} FROM drom_lease WHERE resource = $1{text}";
-// These have the same parameters, with the term as $5.
-constexpr const char* kInsertPermit =
-    "{insert} drom_lease (resource, bucket, owner, token, expires_at) "
-    "VALUES ($1{text}, $2{integer}, $3{text}, $4{bigint}, {expires}){unless_known}";
-constexpr const char* kTakePermit =
-    "UPDATE drom_lease SET owner = $3{text}, token = $4{bigint}, expires_at = {expires} "
-    "WHERE resource = $1{text} AND bucket = $2{integer} AND {expired}";
-constexpr const char* kExtendPermit =
-    "UPDATE drom_lease SET expires_at = {expires} "
-    "WHERE resource = $1{text} AND bucket = $2{integer} AND owner = $3{text} AND token = $4{bigint}";
-constexpr const char* kPurgePermits = "DELETE FROM drom_lease WHERE {own} AND {old}";
-
 }  // namespace
 
 SharedLimit::Ticket::~Ticket() {
@@ -51,20 +37,8 @@ SharedLimit::SharedLimit(sql::Database& database, const Shard& shard, Background
       background_(background),
       options_(std::move(options)),
       owner_(Rng(entropy_seed()).uuid()),
-      alarm_(shard.clock.make_alarm()) {
-  const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
-  const sql::Words words = {
-      {"insert", syntax.insert_new()},
-      {"unless_known", syntax.unless_known()},
-      {"expired", syntax.is_past("expires_at")},
-      {"left", syntax.ms_until("expires_at")},
-      {"expires", syntax.after_ms("$5")},
-      {"own", syntax.begins("resource", syntax.cast("$1", "text"))},
-      {"old", syntax.older_than_ms("expires_at", sql::ColumnKind::instant, "$2")}};
-  sql_ = {syntax.fill(kReadPermits, words), syntax.fill(kInsertPermit, words),
-          syntax.fill(kTakePermit, words), syntax.fill(kExtendPermit, words),
-          syntax.fill(kPurgePermits, words)};
-}
+      sql_(sql::Syntax::of(database.dialect())),
+      alarm_(shard.clock.make_alarm()) {}
 
 // A key can be a secret, such as that of an API.
 std::string SharedLimit::resource_of(std::string_view key) const {

@@ -13,6 +13,7 @@
 #include "drom/sql/database.hpp"
 #include "rt/wait_list.hpp"
 #include "spi/background_work.hpp"
+#include "sql/lease/rows.hpp"
 
 namespace drom::durable {
 
@@ -115,9 +116,7 @@ class SharedLimit : public std::enable_shared_from_this<SharedLimit> {
   BackgroundWork& background_;
   Options options_;
   std::string owner_;
-  struct {
-    std::string read, insert, take, extend, purge;
-  } sql_;
+  sql::lease_rows::Permits sql_;
   std::map<std::string, Key> keys_;  // by resource; only work() erases
   std::unique_ptr<Alarm> alarm_;
   WaitList round_ended_;

@@ -3,8 +3,8 @@
 #include <map>
 #include <set>
 
+#include "sql/lease/witness.hpp"
 #include "sql/storable_error.hpp"
-#include "sql/witness.hpp"
 
 namespace drom::durable {
 namespace {

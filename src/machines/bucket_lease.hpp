@@ -43,7 +43,7 @@ struct LeaseAnswer {
   std::vector<Holding> held;  // renewed and claimed
   int relays = 1;
   bool went_back = false;  // the database has lost commits; all tokens are new
-  int64_t kept = 0;        // then the last serial that it still has (sql/witness.hpp)
+  int64_t kept = 0;        // then the last serial that it still has (sql/lease/witness.hpp)
 };
 
 class BucketLease {

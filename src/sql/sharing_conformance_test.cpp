@@ -4,7 +4,7 @@
 #include "rt/real_clock.hpp"
 #include "rt/run_all.hpp"
 #include "sql/database_fixture.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 #include "support/eip_fixture.hpp"
 
 namespace drom::sql {

@@ -2,13 +2,11 @@
 
 #include "sql/dialect/store_sql.hpp"
 #include "sql/driver.hpp"
-#include "sql/leases.hpp"
 
 namespace drom::cron {
 namespace {
 
 constexpr const char* kRow = " WHERE resource = $1{text} AND bucket = 0";
-constexpr const char* kOwn = "owner = $3{text}";
 
 int64_t token_of(WallTime time) {
   return std::chrono::floor<milliseconds>(time.time_since_epoch()).count();
@@ -19,19 +17,17 @@ int64_t token_of(WallTime time) {
 RunRecord::RunRecord(sql::Database& database, std::string resource, std::string owner)
     : database_(database),
       syntax_(sql::Syntax::of(database.dialect())),
+      sql_(syntax_),
       resource_(std::move(resource)),
       owner_(std::move(owner)) {}
 
 async<Result<void>> RunRecord::prepare(WallTime now) {
-  const std::string insert = syntax_.fill(
-      sql::upsert_lease(syntax_, "VALUES ($1{text}, 0, '', $2{bigint}, " + syntax_.now() + ")", {},
-                        "token = drom_lease.token"));
   const List values = {resource_, token_of(now)};
-  Result<sql::Rows> inserted = co_await database_.execute(insert, values);
+  Result<sql::Rows> inserted = co_await database_.execute(sql_.add, values);
   if (!inserted && inserted.error().refused()) {
     // This fails if another process creates the table at the same time, so the insert decides.
     Result<void> created = co_await database_.script(syntax_.stores.lease_table());
-    inserted = co_await database_.execute(insert, values);
+    inserted = co_await database_.execute(sql_.add, values);
     if (!inserted && !created) co_return created;
   }
   if (!inserted) co_return std::move(inserted.error());
@@ -63,27 +59,21 @@ async<Result<RunRecord::Latest>> RunRecord::read_after_writer(Clock& clock, mill
 }
 
 async<Result<bool>> RunRecord::claim(Latest seen, WallTime time, milliseconds lease) {
-  return update("owner = $3{text}, token = $4{bigint}, expires_at = " + syntax_.after_ms("$5"),
-                seen.state == State::ended ? "owner = ''"
-                                           : "owner <> '' AND " + syntax_.is_past("expires_at"),
-                seen.time, {token_of(time), int64_t{lease.count()}});
+  return update(seen.state == State::ended ? sql_.begin : sql_.take_over, seen.time,
+                {token_of(time), int64_t{lease.count()}});
 }
 
 async<Result<bool>> RunRecord::renew(WallTime time, milliseconds lease) {
-  return update("expires_at = " + syntax_.after_ms("$4"), kOwn, time,
-                List(1, Value(int64_t{lease.count()})));
+  return update(sql_.renew, time, List(1, Value(int64_t{lease.count()})));
 }
 
-async<Result<bool>> RunRecord::end(WallTime time) { return update("owner = ''", kOwn, time, {}); }
+async<Result<bool>> RunRecord::end(WallTime time) { return update(sql_.end, time, {}); }
 
 // $1 resource, $2 the run that the row must hold, $3 owner, then `more`.
-async<Result<bool>> RunRecord::update(std::string change, std::string condition, WallTime time,
-                                      List more) {
-  const std::string text = syntax_.fill("UPDATE drom_lease SET " + change + kRow +
-                                        " AND token = $2{bigint} AND " + condition);
+async<Result<bool>> RunRecord::update(std::string text, WallTime time, List more) {
   List values = {resource_, token_of(time), owner_};
   values.insert(values.end(), more.begin(), more.end());
-  sql::Command command{text, std::move(values)};
+  sql::Command command{std::move(text), std::move(values)};
   Result<sql::Rows> rows = co_await sql::run_lease(database_, std::move(command));
   if (!rows) co_return std::move(rows.error());
   co_return rows->affected == 1;

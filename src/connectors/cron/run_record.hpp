@@ -5,6 +5,7 @@
 
 #include "drom/rt/clock.hpp"
 #include "sql/dialect/syntax.hpp"
+#include "sql/lease/rows.hpp"
 
 namespace drom::cron {
 
@@ -33,10 +34,11 @@ class RunRecord {
   async<Result<bool>> end(WallTime time);
 
  private:
-  async<Result<bool>> update(std::string change, std::string condition, WallTime time, List more);
+  async<Result<bool>> update(std::string text, WallTime time, List more);
 
   sql::Database& database_;
   const sql::Syntax& syntax_;
+  sql::lease_rows::Schedule sql_;
   std::string resource_, owner_;
 };
 

@@ -13,7 +13,7 @@
 #include "outbox/table/view.hpp"
 #include "sql/column.hpp"
 #include "sql/dialect/store_sql.hpp"
-#include "sql/lease_names.hpp"
+#include "sql/lease/prefix.hpp"
 #include "sql/relay_lock.hpp"
 
 namespace drom::outbox {

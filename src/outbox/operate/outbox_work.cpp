@@ -13,7 +13,7 @@
 #include "outbox/table/message.hpp"
 #include "sql/action_log.hpp"
 #include "sql/column.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 
 namespace drom::outbox {
 namespace {

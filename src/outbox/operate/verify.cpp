@@ -16,7 +16,7 @@
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/dialect/store_sql.hpp"
-#include "sql/lease_names.hpp"
+#include "sql/lease/prefix.hpp"
 #include "sql/relay_lock.hpp"
 #include "sql/schemas.hpp"
 

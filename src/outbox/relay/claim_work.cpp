@@ -15,7 +15,7 @@
 #include "outbox/table/sql.hpp"
 #include "outbox/table/trouble_name.hpp"
 #include "sql/dialect/catalog.hpp"
-#include "sql/lease_names.hpp"
+#include "sql/lease/prefix.hpp"
 
 namespace drom::outbox {
 namespace {

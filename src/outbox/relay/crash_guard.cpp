@@ -8,7 +8,7 @@
 #include "sql/column.hpp"
 #include "sql/database_clock.hpp"
 #include "sql/driver.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/rows.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -31,14 +31,6 @@ int64_t row_of(const Exchange& exchange) {
   for (const char c : headers.text("outbox.eventId"))
     hash = hash * 31 + static_cast<unsigned char>(c);
   return hash & kRowMask;
-}
-
-// $1 resource, $2 rows, $3 crashes if the process dies now, $4 life in ms.
-std::string note_statement(const Syntax& syntax) {
-  const std::string rows = "SELECT DISTINCT $1{text}, j.value, '', $3{bigint}, " +
-                           syntax.after_ms("$4") + " FROM " + syntax.ids_table("$2", "j", "int") +
-                           " WHERE 1 = 1";
-  return syntax.fill(sql::upsert_lease(syntax, rows, {"token", "expires_at"}));
 }
 
 }  // namespace
@@ -193,9 +185,8 @@ async<> CrashGuard::withdraw(std::vector<uint64_t> deliveries) {
 async<> CrashGuard::write_notes(std::map<int64_t, std::vector<int64_t>> by_crashes) {
   const Syntax& syntax = Syntax::of(database_.dialect());
   for (const auto& [crashes, rows] : by_crashes) {
-    List params{resource_, id_list(syntax.dialect, rows), crashes, int64_t{kNoteLife.count()}};
-    std::string text = note_statement(syntax);
-    const Result<sql::Rows> noted = co_await database_.execute(std::move(text), std::move(params));
+    const Result<sql::Rows> noted = co_await database_.run(
+        sql::lease_rows::note_crashes(syntax, resource_, rows, crashes, kNoteLife));
     if (!noted) co_return;
   }
 }
@@ -229,12 +220,9 @@ async<> CrashGuard::marked(const std::vector<FailedMark>& marks) {
 async<> CrashGuard::erase_notes(std::vector<int64_t> rows) {
   if (rows.empty()) co_return;
   const Syntax& syntax = Syntax::of(database_.dialect());
-  std::string text = "DELETE FROM drom_lease WHERE resource = " + syntax.cast("$1", "text") +
-                     " AND " + syntax.in_ids("bucket", "$2");
-  List params{resource_, id_list(syntax.dialect, rows)};
   // A note that stays expires.
   [[maybe_unused]] const Result<sql::Rows> erased =
-      co_await database_.execute(std::move(text), std::move(params));
+      co_await database_.run(sql::lease_rows::erase_crashes(syntax, resource_, rows));
 }
 
 }  // namespace drom::outbox

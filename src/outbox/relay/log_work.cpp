@@ -7,7 +7,7 @@
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
 #include "rt/process_stats.hpp"
-#include "sql/lease_names.hpp"
+#include "sql/lease/prefix.hpp"
 
 namespace drom::outbox {
 namespace {

@@ -22,7 +22,7 @@
 #include "rt/failpoint.hpp"
 #include "rt/run_all.hpp"
 #include "sql/column.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 #include "sql/relay_lock.hpp"
 #include "sql/storable_error.hpp"
 

@@ -6,6 +6,7 @@
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/sql.hpp"
+#include "sql/lease/rows.hpp"
 #include "sql/storable_error.hpp"
 
 namespace drom::outbox {
@@ -86,18 +87,8 @@ void add_lease(const std::string& table, LogStatements& out) {
       "AND expires_at > now()";
   out.lease_before =
       "SELECT owner FROM drom_lease WHERE resource = $1::text AND bucket = 0 FOR UPDATE";
-  out.lease = fill(
-      R"(INSERT INTO drom_lease AS l (resource, bucket, owner, token, expires_at)
-VALUES ($1::text, 0, $2::text, 1, now() + $3::float8 * interval '1 millisecond')
-ON CONFLICT (resource, bucket) DO UPDATE SET owner = excluded.owner,
-  token = CASE WHEN l.owner = excluded.owner AND $4::integer = 0 THEN l.token ELSE l.token + 1 END,
-  expires_at = excluded.expires_at
-  WHERE l.owner = excluded.owner OR l.expires_at <= now()
-RETURNING token, {identity})",
-      {{"identity", identity}});
-  out.release =
-      "UPDATE drom_lease SET owner = '', expires_at = now() WHERE resource = $1::text AND bucket = "
-      "0 AND owner = $2::text";
+  out.lease = sql::lease_rows::take_log(identity);
+  out.release = sql::lease_rows::release_log();
   out.guard = fill(
       "SELECT 1 / (SELECT count(*) FROM (SELECT 1 FROM drom_lease WHERE resource = $1::text AND "
       "bucket = 0 AND owner = $2::text AND token = $3::bigint AND {identity} = $4::text FOR SHARE) "

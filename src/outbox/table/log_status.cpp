@@ -7,18 +7,11 @@
 #include "outbox/table/log_sql.hpp"
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
-#include "sql/lease_names.hpp"
+#include "sql/lease/prefix.hpp"
+#include "sql/lease/rows.hpp"
 #include "sql/schemas.hpp"
 
 namespace drom::outbox {
-namespace {
-
-// Tables of several schemas can share one drom_lease.
-constexpr std::string_view kLossResource =
-    "(SELECT format('lost:%s.%I', relnamespace::regnamespace, relname) FROM pg_class WHERE oid = "
-    "to_regclass($1::text))";
-
-}  // namespace
 
 async<Result<JsonColumns>> json_columns(sql::Database& database, std::string table) {
   const Result<sql::CatalogTable> found = co_await sql::read_catalog(database, std::move(table));
@@ -69,22 +62,12 @@ async<Result<void>> prepare_log_tables(sql::Database& database, std::string tabl
 }
 
 sql::Command note_loss(const std::string& table, std::string cause) {
-  return {"INSERT INTO drom_lease (resource, bucket, owner, token, expires_at) VALUES (" +
-              std::string(kLossResource) +
-              ", 0, $2::text, 0, now()) ON CONFLICT (resource, bucket) DO UPDATE SET owner = "
-              "excluded.owner, expires_at = excluded.expires_at",
-          {log_table(table), std::move(cause)}};
+  return sql::lease_rows::note_loss(log_table(table), std::move(cause));
 }
 
 async<Result<std::string>> noted_loss(sql::Database& database, std::string table) {
-  sql::Command ask{
-      "SELECT format('tableless events can be lost, as found at %s: %s. Write them again if there "
-      "were any, and dismiss this with: DELETE FROM %s.drom_lease WHERE resource = %L;', "
-      "date_trunc('second', expires_at), owner, (SELECT relnamespace::regnamespace FROM pg_class "
-      "WHERE oid = l.tableoid), resource) FROM drom_lease AS l WHERE bucket = 0 AND resource = " +
-          std::string(kLossResource),
-      {log_table(table)}};
-  const Result<sql::Rows> found = co_await database.run(std::move(ask));
+  const Result<sql::Rows> found =
+      co_await database.run(sql::lease_rows::read_loss(log_table(table)));
   if (!found) co_return found.error();
   co_return found->rows.empty() ? std::string() : found->rows[0][0].to_text();
 }

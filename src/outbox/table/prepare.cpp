@@ -3,7 +3,7 @@
 #include "base/error_reason.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "sql/dialect/catalog.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 #include "sql/schemas.hpp"
 
 namespace drom::outbox {

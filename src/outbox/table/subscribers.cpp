@@ -7,8 +7,8 @@
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "sql/dialect/catalog.hpp"
-#include "sql/lease_names.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/prefix.hpp"
+#include "sql/lease/rows.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -98,10 +98,8 @@ async<Result<std::vector<std::string>>> lease_resources(sql::Database& database,
 }
 
 std::string registration_sql(Dialect dialect, const std::string& queue) {
-  const Syntax& syntax = Syntax::of(dialect);
-  return sql::upsert_lease(
-      syntax, "VALUES ('" + queue + std::string(kRegistered) + "', 0, '', 0, " + syntax.now() + ")",
-      {"token"});
+  return sql::lease_rows::register_subscriber(Syntax::of(dialect),
+                                              queue + std::string(kRegistered));
 }
 
 async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& database,
@@ -156,11 +154,9 @@ async<Result<void>> drop_queue(sql::Database& database, std::string queue) {
            text;
   const Result<std::string> prefix = co_await sql::lease_prefix(database, queue);
   if (!prefix) co_return prefix.error();
-  const std::string forget = "DELETE FROM drom_lease WHERE resource = '";
-  std::string leased;
-  for (const char c : *prefix + queue) leased.append(c == '\'' ? 2 : 1, c);
-  text += forget + leased + "';\n" + forget + log_resource(leased) + "';\n";
-  text += forget + queue + std::string(kRegistered) + "'";
+  using sql::lease_rows::forget;
+  text += forget(*prefix + queue) + ";\n" + forget(log_resource(*prefix + queue)) + ";\n";
+  text += forget(queue + std::string(kRegistered));
   // The registration has no prefix, so it serves the subscribers of that name in all schemas.
   if (!queue.contains('.')) text += OutboxSql::of(syntax).unless_namesake(queue);
   text += ";\n";

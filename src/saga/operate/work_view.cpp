@@ -6,7 +6,7 @@
 #include "durable/shown_form.hpp"
 #include "saga/operate/path.hpp"
 #include "saga/run/node.hpp"
-#include "sql/lease_names.hpp"
+#include "sql/lease/prefix.hpp"
 
 namespace drom::saga {
 

@@ -1,7 +1,8 @@
 #include "saga/run/rollout.hpp"
 
 #include "saga/run/census.hpp"
-#include "sql/lease_names.hpp"
+#include "sql/lease/prefix.hpp"
+#include "sql/lease/rows.hpp"
 
 namespace drom::saga {
 namespace {
@@ -10,18 +11,10 @@ using durable::integer;
 
 constexpr size_t kLeftBlocksMax = 20;
 constexpr milliseconds kHeartbeatPoll{100};
-constexpr milliseconds kFactLife = std::chrono::years(100);  // a renewal deletes expired rows
 
 // saga-since:HASH has its time as the token, and stays, so that a rollback can come at any time.
 // saga-left:SERVICE/OWNER/KIND counts while its owner has a heartbeat. KIND is NAME/DEFINITION, or
 // the id of a saga of blocks.
-// The time is $4 at least, since the clock can step back, and with $5 exactly that.
-constexpr const char* kAddFact =
-    "{insert} drom_lease (resource, bucket, owner, token, expires_at) "
-    "VALUES ($1{text}, -3, $3{text}, "
-    "CASE WHEN $5{bigint} = 1 OR $4{bigint} > {now} THEN $4{bigint} ELSE {now} END, {expires}){unless_known}";
-constexpr const char* kDropFact =
-    "DELETE FROM drom_lease WHERE resource = $1{text} AND bucket = -3";
 // Earlier releases record no time, but their sagas have one. Some open and some others are asked.
 constexpr const char* kSince =
     R"(SELECT token FROM drom_lease WHERE resource = $1{text} AND bucket = -3
@@ -236,7 +229,7 @@ async<Result<bool>> Rollout::publish() {
     if (facts->rows.contains(row)) return;
     const bool exact = antedated_.contains(row);
     const int64_t time = exact ? antedated_[row] : facts->latest + 1;
-    writes.push_back(store.command(kAddFact, {row, kFactLife.count(), owner, time, exact ? 1 : 0}));
+    writes.push_back(sql::lease_rows::add_saga_fact(store.syntax(), {row, owner, time, exact}));
   };
   for (const auto& [name, steps] : node_.named) add(since_row(text_of({name, steps->hash})), "");
   // Their set comes last, so that none of its keys is later.
@@ -251,7 +244,9 @@ async<Result<bool>> Rollout::publish() {
   for (const auto& [kind, owners] : facts->left) {
     for (const std::string& owner : owners) {
       const bool holds = owner == self ? left.contains(kind) : facts->alive.contains(owner);
-      if (!holds) writes.push_back(store.command(kDropFact, {left_row(service, owner, kind)}));
+      if (!holds)
+        writes.push_back(
+            sql::lease_rows::drop_saga_fact(store.syntax(), left_row(service, owner, kind)));
       stands_in_ = stands_in_ || (holds && !left.contains(kind));
     }
   }

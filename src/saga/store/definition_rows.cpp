@@ -1,5 +1,6 @@
 #include "saga/store/definition_rows.hpp"
 #include "sql/checkup/row_security.hpp"
+#include "sql/lease/rows.hpp"
 
 namespace drom::saga {
 namespace {
@@ -7,20 +8,11 @@ namespace {
 constexpr milliseconds kTermMax{86'400'000};
 constexpr std::string_view kResource = "saga-definition:";
 
-constexpr const char* kRenew =
-    "UPDATE drom_lease SET expires_at = {expires} "
-    "WHERE resource = $1{text} AND bucket = 0 AND expires_at < {expires}";
-constexpr const char* kLease =
-    "{insert} drom_lease (resource, bucket, owner, token, expires_at) "
-    "VALUES ($1{text}, 0, '', 0, {expires}){unless_known}";
 constexpr const char* kDefine =
     "{insert} drom_saga_definition (hash, steps) VALUES ($1{text}, $2{text}){unless_known}";
 constexpr const char* kLeases =
     "SELECT resource, CASE WHEN {expired} THEN 1 ELSE 0 END FROM drom_lease "
     "WHERE bucket = 0 AND resource LIKE 'saga-definition:%'";
-// The lease goes first. Its lock holds back a process that begins to use the definition.
-constexpr const char* kEndLease =
-    "DELETE FROM drom_lease WHERE resource = $1{text} AND bucket = 0 AND {expired}";
 constexpr const char* kPurge =
     "DELETE FROM drom_saga_definition WHERE hash = $2{text} AND NOT EXISTS "
     "(SELECT 1 FROM drom_lease WHERE resource = $1{text})";
@@ -37,8 +29,7 @@ milliseconds DefinitionRows::term() const {
 
 void DefinitionRows::add_lease(const std::string& hash, milliseconds time,
                                std::vector<sql::Command>& out) const {
-  for (const char* const text : {kRenew, kLease})
-    out.push_back(node_.store.command(text, {resource_for(hash), time.count()}));
+  sql::lease_rows::keep_definition(node_.store.syntax(), resource_for(hash), time, out);
 }
 
 // One transaction for each, so that two processes cannot wait for each other.
@@ -90,7 +81,7 @@ async<Result<void>> DefinitionRows::purge() {
     if (lease != expired.end() && !lease->second) continue;
     std::vector<sql::Command> commands;
     if (lease == expired.end()) {
-      // A process of an earlier release takes no lease.
+      // An earlier release has stored it without a lease.
       add_lease(hash, std::max(term(), node_.options.retention), commands);
     } else {
       // This reads all sagas, so the answer "in use" holds for a term.
@@ -101,7 +92,8 @@ async<Result<void>> DefinitionRows::purge() {
       if (!users->rows.empty()) add_lease(hash, term(), commands);
     }
     if (commands.empty()) {
-      commands.push_back(store.command(kEndLease, {resource_for(hash)}));
+      // The lease goes first. Its lock holds back a process that begins to use the definition.
+      commands.push_back(sql::lease_rows::end_definition(store.syntax(), resource_for(hash)));
       commands.push_back(store.command(kPurge, {resource_for(hash), hash}));
     }
     const Result<std::vector<sql::Rows>> done = co_await store.run(std::move(commands), nullptr);

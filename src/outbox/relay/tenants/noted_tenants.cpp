@@ -4,7 +4,7 @@
 #include "outbox/operate/outbox_work.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "sql/dialect/catalog.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/rows.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -59,14 +59,12 @@ async<Result<void>> note_tenants(sql::Database& database, std::string resource, 
   const std::string prefix = resource + std::string(databases ? kDatabaseNote : kSchemaNote);
   const Result<std::vector<std::string>> known = co_await lease_resources(database, prefix);
   if (!known) co_return known.error();
-  const std::string forget =
-      syntax.fill("DELETE FROM drom_lease WHERE resource = $1{text} AND bucket = 0");
-  const std::string add = sql::upsert_lease(
-      syntax, syntax.fill("VALUES ($1{text}, 0, '', 0, " + syntax.now() + ")"), {"token"});
   std::vector<sql::Command> commands;
   for (const std::string& note : *known)
-    if (places.erase(note.substr(prefix.size())) == 0) commands.push_back({forget, {note}});
-  for (const std::string& place : places) commands.push_back({add, {prefix + place}});
+    if (places.erase(note.substr(prefix.size())) == 0)
+      commands.push_back(sql::lease_rows::forget_tenant(syntax, note));
+  for (const std::string& place : places)
+    commands.push_back(sql::lease_rows::note_tenant(syntax, prefix + place));
   const Result<std::vector<sql::Rows>> done = co_await database.execute_all(std::move(commands));
   if (!done) co_return done.error();
   co_return Result<void>();

@@ -11,7 +11,7 @@
 #include "outbox/relay/tenants/tenants.hpp"
 #include "rt/periodic_task.hpp"
 #include "rt/wait_list.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 
 namespace drom::outbox {
 

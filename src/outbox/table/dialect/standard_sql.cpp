@@ -1,7 +1,7 @@
 // The relay's statements for PostgreSQL and SQLite. A foreign table records only whether a row is due.
 // Its failures are stored in drom_trouble, one row per failed row, which the read joins.
 #include "outbox/table/dialect/statements.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 
 namespace drom::outbox {
 namespace {

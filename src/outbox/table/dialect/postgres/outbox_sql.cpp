@@ -1,5 +1,5 @@
 #include "outbox/table/dialect/statements.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 
 namespace drom::outbox {
 namespace {

@@ -1,5 +1,7 @@
 #include "outbox/table/trouble_name.hpp"
 
+#include "sql/lease/rows.hpp"
+
 namespace drom::outbox {
 namespace {
 
@@ -26,11 +28,8 @@ async<Result<std::string>> trouble_prefix(sql::Database& database, TableShape sh
   const List& row = found->rows.front();
   if (!row[1].is_null()) co_return row[1] == row[0] ? std::string() : row[2].to_text() + ".";
   if (!claims) co_return std::string();
-  sql::Command claim{
-      "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at) VALUES ($1::text, 1, "
-      "$2::text, 0, now()) ON CONFLICT (resource, bucket) DO NOTHING",
-      {note, row[0]}};
-  const Result<sql::Rows> claimed = co_await database.run(std::move(claim));
+  const Result<sql::Rows> claimed =
+      co_await database.run(sql::lease_rows::claim_table_name(note, row[0]));
   if (!claimed) co_return claimed.error();
   co_return co_await trouble_prefix(database, std::move(shape), false);
 }

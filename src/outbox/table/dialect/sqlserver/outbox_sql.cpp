@@ -2,6 +2,8 @@
 // hold locks, so a mark is one batch, guarded by lease and token. No hint decides a result.
 #include "outbox/table/dialect/statements.hpp"
 
+#include "sql/lease/rows.hpp"
+
 namespace drom::outbox {
 namespace {
 
@@ -38,10 +40,6 @@ constexpr const char* kMsFailedMarks =
     "openjson($1) WITH (id {entry} '$.id', token bigint '$.token', fingerprint bigint '$.fingerprint', "
     "status nvarchar(8) '$.status', attempts int '$.attempts', delay bigint '$.delay', error nvarchar(max) "
     "'$.error') AS m";
-
-// Keeps the next owner out until the transaction ends.
-constexpr const char* kHoldLeases =
-    "UPDATE drom_lease SET token = token WHERE resource = $2 AND owner = $3;\n";
 
 constexpr const char* kMsOwnFailed = R"(UPDATE t
 SET status = m.status, attempts = m.attempts, last_error = m.error, next_attempt_at = {next}
@@ -90,7 +88,7 @@ std::string ms_mark_sent(const TableShape& shape, SentPolicy sent) {
 }
 
 std::string ms_mark_failed(const TableShape& shape) {
-  return std::string("DECLARE @done int;\nBEGIN TRANSACTION;\n") + kHoldLeases +
+  return std::string("DECLARE @done int;\nBEGIN TRANSACTION;\n") + sql::lease_rows::kHoldBuckets +
          fill(shape.foreign() ? kMsForeignFailed : kMsOwnFailed,
               {{"resource", shape.trouble_name()},
                {"key", text_sql(kSqlserver, shape.key, "t")},
@@ -200,7 +198,7 @@ END;
     .unless_namesake = "",
     .statements = ms_statements,
     .rows_to_mark = ms_rows_to_mark,
-    .before_copy = kHoldLeases,
+    .before_copy = sql::lease_rows::kHoldBuckets,
     .marks_in_pairs = true,
     .follow_indexes = "",
     .waiting_key = "key",

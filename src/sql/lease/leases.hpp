@@ -13,7 +13,7 @@
 
 #include "machines/bucket_lease.hpp"
 #include "sql/dialect/store_sql.hpp"
-#include "sql/witness.hpp"
+#include "sql/lease/witness.hpp"
 
 namespace drom::sql {
 
@@ -92,7 +92,7 @@ struct LeaseHolder {
 // The live owners. One that keeps no heartbeat is listed if it calls itself "ID PID@HOST".
 async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database);
 
-// An Upsert of whole rows.
+// An Upsert of whole rows, for the files of this folder.
 std::string upsert_lease(const Syntax& syntax, std::string rows,
                          std::vector<std::string> overwritten, std::string changes = {});
 

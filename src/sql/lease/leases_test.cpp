@@ -1,4 +1,4 @@
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 
 #include "rt/process_stats.hpp"
 #include "support/sql_fixture.hpp"

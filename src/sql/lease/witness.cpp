@@ -1,8 +1,8 @@
-#include "sql/witness.hpp"
+#include "sql/lease/witness.hpp"
 
 #include "sql/column.hpp"
 #include "sql/driver.hpp"
-#include "sql/leases.hpp"
+#include "sql/lease/leases.hpp"
 
 namespace drom::sql {
 
