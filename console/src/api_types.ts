@@ -188,6 +188,8 @@ export interface Item {
   barred: string[];
   /** Those that a saga can still take. */
   signals: string[];
+  /** Its row in the store's own words. GET summary and GET record have more of these, for the commands. */
+  columns?: Record<string, unknown>;
 }
 
 /** `text` is an id, a key or an event id. */

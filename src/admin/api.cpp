@@ -101,6 +101,8 @@ class EngineApi final : public Api, public std::enable_shared_from_this<EngineAp
     if (path == "stores") co_return co_await pages_.stores(given);
     if (path == "items") co_return co_await pages_.items(given);
     if (path == "item") co_return co_await pages_.item(given);
+    if (path == "summary") co_return co_await pages_.summary(given);
+    if (path == "record") co_return co_await pages_.record(given);
     if (path == "dead-letters") co_return co_await pages_.dead_letters(given);
     if (path == "timeline") co_return co_await pages_.timeline(given);
     if (path == "nodes") co_return co_await read_nodes(databases_of(engine_), routes_run_);

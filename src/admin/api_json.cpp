@@ -41,6 +41,25 @@ List Presenter::texts(const std::vector<std::string>& texts) const {
   return out;
 }
 
+Value Presenter::stored(Value value) const {
+  if (value.is_list()) {
+    for (Value& element : value.list()) element = stored(std::move(element));
+    return value;
+  }
+  if (const Object* const members = value.as_object()) {
+    Object out;
+    for (const auto& [name, member] : *members) {
+      const bool is_error = member.is_text() && (name.ends_with("error") || name == "query");
+      out.set(valid_utf8(name), is_error ? Value(text(member.raw())) : stored(member));
+    }
+    return out;
+  }
+  if (!value.is_text() && !value.is_bytes()) return value;
+  std::string shown = known_(std::string(value.raw()));
+  if (value.is_text()) return valid_utf8(shown);
+  return shown == value.raw() ? value : Value(Bytes(std::move(shown)));
+}
+
 std::string Presenter::cause(const work::Item& item) const {
   return valid_utf8(cause_of(text(item.error), item.key));
 }
@@ -66,7 +85,8 @@ Value Presenter::item(const std::string& store, const work::Item& item) const {
                {"traceId", valid_utf8(item.trace_id)},
                {"wait", wait},
                {"barred", texts(item.barred)},
-               {"signals", texts(item.signals)}});
+               {"signals", texts(item.signals)},
+               {"columns", stored(item.columns)}});
 }
 
 Value Presenter::message(const work::StoredMessage& stored, size_t bytes_max) const {

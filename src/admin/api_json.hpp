@@ -24,6 +24,8 @@ class Presenter {
   // For errors and labels.
   std::string text(std::string_view text) const;
   List texts(const std::vector<std::string>& texts) const;
+  // For what a store says in its own words. Its messages must be masked already.
+  Value stored(Value value) const;
   // The error without what differs from message to message.
   std::string cause(const work::Item& item) const;
 

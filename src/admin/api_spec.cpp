@@ -56,7 +56,9 @@ constexpr Shape kShapes[] = {
     {"Items", "items:[Item], next"},
     {"Item",
      "store, id, key, type, state, phase:Phase, error, cause, attempts:int, created:time, "
-     "eventId, traceId, wait:Wait?, barred:[text], signals:[text]"},
+     "eventId, traceId, wait:Wait?, barred:[text], signals:[text], columns?:object"},
+    {"Summary", "rows?:[object]"},
+    {"Record", "record?:object"},
     {"Wait", "text, until:time, item, target"},
     {"Detail",
      "item:Item, messages:[StoredMessage], originals:[StoredMessage], events:[Event], "
@@ -115,6 +117,11 @@ constexpr Operation kOperations[] = {
      "Items",
      "A page of a store. It can be short or empty and still have a next one. search is a part of the key in any case; the other filters are exact"},
     {"GET", "item", "store, id", "Detail", "One item with its messages and its past"},
+    {"GET", "summary", "store, text?, key?, type?, phase?:Phase, state?, from?:int, to?:int",
+     "Summary",
+     "Exact counts in the store's own words, if it has such. It reads all rows. Only groups and timers take the filters"},
+    {"GET", "record", "store, id", "Record",
+     "What else is stored about an item, in the store's own words, if it has such"},
     {"GET", "dead-letters", "", "DeadLetters",
      "Dead and parked items by cause, from the oldest 1,000 of each store"},
     {"GET", "timeline", "q?, search?, from?:int, to?:int, failures?:bool", "Timeline",

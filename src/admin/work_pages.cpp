@@ -182,6 +182,28 @@ async<Result<Value>> WorkPages::item(Arguments given) const {
   co_return show_.detail(found->id, *detail, true);
 }
 
+async<Result<Value>> WorkPages::summary(Arguments given) const {
+  const Result<NamedStore> found = co_await store(given.text("store"));
+  if (!found) co_return found.error();
+  const Filter filter = Filter::of(given);
+  Result<Value> rows = co_await found->work->summary(filter.query);
+  if (!rows) co_return rows;
+  if (rows->is_null()) co_return Value(Object());
+  std::erase_if(rows->list(), [&](const Value& row) {
+    const Value* const state = row.as_object()->find("state");
+    return state && !filter.state.empty() && state->raw() != filter.state;
+  });
+  co_return json({{"rows", show_.stored(*rows)}});
+}
+
+async<Result<Value>> WorkPages::record(Arguments given) const {
+  const Result<NamedStore> found = co_await store(given.text("store"));
+  if (!found) co_return found.error();
+  const Result<Value> record = co_await found->work->record(given.text("id"));
+  if (!record) co_return record;
+  co_return record->is_null() ? Value(Object()) : json({{"record", show_.stored(*record)}});
+}
+
 async<Result<void>> WorkPages::add_causes(const NamedStore& store, work::Phase phase,
                                           List& groups) const {
   std::map<std::string, std::pair<int64_t, work::Item>> by_cause;

@@ -31,6 +31,8 @@ class WorkPages {
   async<Result<Value>> stores(Arguments given) const;
   async<Result<Value>> items(Arguments given) const;
   async<Result<Value>> item(Arguments given) const;
+  async<Result<Value>> summary(Arguments given) const;
+  async<Result<Value>> record(Arguments given) const;
   async<Result<Value>> dead_letters(Arguments given) const;
   async<Result<Value>> timeline(Arguments given) const;
 

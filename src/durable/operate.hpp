@@ -3,6 +3,7 @@
 #pragma once
 
 #include "drom/sql/database.hpp"
+#include "spi/stored_work.hpp"
 
 namespace drom::durable {
 
@@ -13,19 +14,12 @@ inline constexpr const char* kRowState =
 // An UPDATE without its WHERE, after which a running process completes the groups.
 std::string ask_completion();
 
-// Empty fields select everything.
-struct Selection {
-  bool timers = false;  // the messages of durable queues instead of groups
-  std::string name, key, state, type;
-  std::string id;  // the column, or the id of an item (work_rows.hpp)
-  std::optional<milliseconds> older_than, newer_than;
-  int64_t limit = 100;
-};
-
-// Counts by name and state.
-async<Result<sql::Rows>> summarize(sql::Database& database, Selection selection);
-async<Result<sql::Rows>> list(sql::Database& database, Selection selection);
-// Body and headers of the first `limit` messages under the id, with credentials masked.
-async<Result<List>> messages(sql::Database& database, Selection selection);
+// Counts the groups of a repository or the messages of a queue by their state.
+async<Result<sql::Rows>> summarize(sql::Database& database, const std::string& name,
+                                   const work::Query& query);
+// The rows as a list of objects.
+Result<Value> objects_of(const Result<sql::Rows>& rows);
+// Body and headers of a stored message with their types, and with secrets masked.
+Value typed_form(std::string_view stored);
 
 }  // namespace drom::durable

@@ -88,6 +88,25 @@ class QueueWork final : public work::StoredWork {
     co_return out;
   }
 
+  async<Result<Value>> summary(work::Query query) override {
+    const Result<sql::Rows> rows = co_await summarize(database_, rows_.name(), query);
+    co_return objects_of(rows);
+  }
+
+  async<Result<Value>> record(std::string id) override {
+    const Result<std::vector<Row>> rows =
+        co_await rows_.read(std::vector<std::string>(1, id), nullptr);
+    if (!rows) co_return rows.error();
+    if (rows->empty()) co_return no_such_item(info_, id);
+    const Result<sql::Rows> stored = co_await database_.run(select_messages(rows->front()));
+    if (!stored) co_return stored.error();
+    List messages;
+    for (const List& message : stored->rows) messages.push_back(typed_form(message[0].raw()));
+    Object out;
+    out.set("messages", std::move(messages));
+    co_return Value(std::move(out));
+  }
+
   async<Result<work::Changed>> act(work::Order order) override {
     const Result<void> valid = check_order(info_, order);
     if (!valid) co_return valid.error();
@@ -113,7 +132,7 @@ class QueueWork final : public work::StoredWork {
       original = std::move(*before);
     }
     change(order.action, *rows, trip);
-    if (*recorded) record(order, *rows, original, trip);
+    if (*recorded) record_order(order, *rows, original, trip);
     const Result<std::vector<sql::Rows>> written =
         co_await sql::execute_all(member, database_, std::move(trip.commands));
     if (!written) co_return written.error();
@@ -191,8 +210,8 @@ class QueueWork final : public work::StoredWork {
              {}, seqs);
   }
 
-  void record(const work::Order& order, const std::vector<Row>& rows,
-              const std::optional<work::StoredMessage>& original, Trip& trip) const {
+  void record_order(const work::Order& order, const std::vector<Row>& rows,
+                    const std::optional<work::StoredMessage>& original, Trip& trip) const {
     std::vector<std::string> ids, events;
     for (const Row& row : rows) {
       ids.push_back(row.item.id);

@@ -32,7 +32,16 @@ std::string row_columns() {
          "drom_timer.lane) END FROM ";
 }
 
-WorkRows::Row head_row(const List& columns) {
+Object shown_columns(const std::string& name, Value id, Value size, Value due_at) {
+  Object out;
+  out.set("name", name);
+  out.set("id", std::move(id));
+  out.set("size", std::move(size));
+  out.set("due_at_ms", std::move(due_at));
+  return out;
+}
+
+WorkRows::Row head_row(const std::string& name, const List& columns) {
   GroupHead head{.key = std::string(columns[1].raw()), .id = columns[0].to_text()};
   head.size = integer(columns[2]);
   head.opened_at = integer(columns[3]);
@@ -45,6 +54,7 @@ WorkRows::Row head_row(const List& columns) {
             .state = "closed",
             .phase = Phase::done,
             .event_id = head.id};
+  item.columns = shown_columns(name, head.id, head.size, Value());
   return {std::move(item), head.id, head.size};
 }
 
@@ -170,6 +180,7 @@ WorkRows::Row WorkRows::row_of(const List& columns) const {
       item.wait.text = "its route '" + label.route + "', which no longer exists";
     }
   }
+  item.columns = shown_columns(name_, columns[2].to_text(), integer(columns[6]), columns[1]);
   return {std::move(item), columns[2].to_text(), integer(columns[6])};
 }
 
@@ -216,7 +227,7 @@ async<Result<std::vector<WorkRows::Row>>> WorkRows::read(std::vector<std::string
   std::vector<Row> out;
   for (const List& columns : *found) {
     constexpr size_t kOfHead = 6;
-    Row row = columns.size() == kOfHead ? head_row(columns) : row_of(columns);
+    Row row = columns.size() == kOfHead ? head_row(name_, columns) : row_of(columns);
     if (wanted.contains(row.item.id)) out.push_back(std::move(row));
   }
   co_return out;
@@ -366,7 +377,7 @@ async<Result<void>> WorkRows::add_open_groups(const work::Query& query, Cursor a
   const Result<std::vector<List>> rows = co_await select.rows(text);
   if (!rows) co_return rows.error();
   for (size_t i = 0; i < std::min(room, rows->size()); ++i) {
-    page.items.push_back(head_row((*rows)[i]).item);
+    page.items.push_back(head_row(name_, (*rows)[i]).item);
     after.key = page.items.back().key;
   }
   if (rows->size() > room) page.next = after.text();

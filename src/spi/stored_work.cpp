@@ -22,6 +22,10 @@ std::optional<Phase> parse_phase(std::string_view name) {
   return std::nullopt;
 }
 
+async<Result<Value>> StoredWork::summary(Query) { co_return Value(); }
+
+async<Result<Value>> StoredWork::record(std::string) { co_return Value(); }
+
 WorkBoard& WorkBoard::of(Lifetime& engine) {
   return engine.shared<WorkBoard>(std::make_shared<WorkBoard>);
 }

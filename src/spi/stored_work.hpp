@@ -79,6 +79,7 @@ struct Item {
   Wait wait{};
   std::vector<std::string> barred{};   // the actions that it refuses, also in their phases
   std::vector<std::string> signals{};  // those that a saga can still take
+  Object columns{};                    // its row, as `drom outbox list` and the like print it
 };
 
 // Empty fields select everything.
@@ -176,6 +177,11 @@ class StoredWork {
   virtual async<Result<Counts>> count() = 0;
   virtual async<Result<Page>> list(Query query) = 0;
   virtual async<Result<Detail>> show(std::string id) = 0;
+  // The next two answer in the words of this kind of store, or with null if it has none of its own.
+  // Exact counts, as a list of objects. It reads each row that `query` selects, so it can be slow.
+  virtual async<Result<Value>> summary(Query query);
+  // An object with what else is stored about an item, beside Item::columns. Messages are masked.
+  virtual async<Result<Value>> record(std::string id);
   // One transaction, which checks the phase of each item and records the order.
   virtual async<Result<Changed>> act(Order order) = 0;
 };

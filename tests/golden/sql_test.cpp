@@ -219,10 +219,6 @@ class GoldenSql : public ::testing::TestWithParam<Dialect> {
     ASSERT_TRUE(findings.ok());
     for (const Finding& finding : *findings)
       if (finding.advice.ends_with(';')) db.record(finding.advice);
-    run(list(db, shape, {{1, 2}, "k", "t", "due", milliseconds(5)}, 10));
-    Selection selection;
-    selection.ids = {1};
-    run(show(db, shape, selection));
     for (const Action action :
          {Action::retry, Action::discard, Action::park, Action::unpark, Action::revive})
       for (const std::string& text : statements_for(Syntax::of(db.dialect()), shape, action))

@@ -1,6 +1,7 @@
 """`drom dlq`, `outbox`, `saga`, `groups` and `timers` take the same sources, ids and flags, on each database. Argument: the program."""
 import json
 import os
+import re
 import subprocess
 import sys
 import unittest
@@ -110,6 +111,52 @@ class Sqlite(unittest.TestCase):
                     self.assertEqual([one["id"] for one in self.rows(command, "status")[0]["stores"]][-1], store)
         self.assertIn("payments", self.drom("breaker", "list"))
         self.drom("breaker", "open", "payments")
+
+    def test_a_process_its_routes_and_its_database_print_the_same(self):
+        def timeless(text):
+            """Only routes know the target of an item."""
+            text = re.sub(r'"(now|\w+_ms|target)": ?(-?\d+|"[^"]*")', "", text)
+            return re.sub(r" +", " ", re.sub(r"-?\b(\d+(ms|s|m))+\b", "AGE", text))
+
+        self.cluster.until(lambda: all(store["counts"]["due"] + store["counts"]["running"] == 0 for store in self.api("stores")["stores"]), "all rests")
+        for command, _, state, table in KINDS:
+            (item,) = self.rows(command, "list", "--key", "T-2003", "--state", state, *table)
+            for words in ["status"], ["list"], ["list", "--key", "T-2004"], ["show", str(item["id"])]:
+                for form in [], ["--json"]:
+                    with self.subTest(command=command, words=words, form=form):
+                        of_process, *others = [timeless(self.drom(command, *words, *form, *table, *source))
+                                               for source in ([], ["--routes", str(self.cluster.folder / "routes.yaml")], self.url)]
+                        self.assertRegex(of_process, "dead|compensation_failed")
+                        self.assertEqual(others, [of_process] * 2)
+            for source in [], self.url:
+                self.drom(command, "show", "99999", *table, *source, code=1)
+
+    def test_show_masks_the_secrets_of_a_message(self):
+        self.assertEqual(self.node.request("/orders?order=T-1", '{"password": "hush", "n": 1}')[0], 200)
+        for command, _, state, table in KINDS:
+            self.cluster.until(lambda words=(command, "list", "--key", "T-1", "--state", state, *table): self.rows(*words), "it is given up")
+            (item,) = self.rows(command, "list", "--key", "T-1", "--state", state, *table)
+            for source in [], self.url:
+                shown = self.drom(command, "show", str(item["id"]), "--json", *table, *source)
+                self.assertEqual(("hush" in shown, "password" in shown), (False, True), shown)
+
+    def test_a_start_is_refused_beside_a_process_that_is_too_old(self):
+        self.node.stop()
+        for resource in "outbox_orders", "saga:sagas", "due:seda:later":
+            with self.subTest(resource=resource):
+                self.cluster.sql("DELETE FROM drom_lease WHERE bucket < 0")
+                self.node = Node(self.cluster)
+                self.cluster.until(lambda: self.node.request("/up")[0], "the start")
+                beat = f"bucket = -1 AND resource LIKE '{resource}@%'"
+                self.cluster.until(lambda beat=beat: self.cluster.count(f"drom_lease WHERE {beat} AND token >= 6000"), "its release")
+                # The heartbeat of release 0.3.0, for an owner that has a bucket.
+                self.cluster.sql(f"INSERT INTO drom_lease VALUES ('{resource}@old', -1, '7@past', 0, '2037-01-01 00:00:00'), "
+                                 f"('{resource}', 64, 'old', 1, '2037-01-01 00:00:00')")
+                second = Node(self.cluster)
+                self.assertNotEqual(second.process.wait(PATIENCE_S), 0)
+                self.assertRegex(self.cluster.log(), rf"7@past of release 0.3.0 or earlier works on {resource},.*\[E0630\]")
+                self.cluster.sql("DELETE FROM drom_lease WHERE bucket = 64")
+                self.node.stop()
 
     def test_a_repair_is_recorded_and_a_key_is_no_id(self):
         self.node.stop()

@@ -37,14 +37,13 @@ int look_for_tenants(const OutboxOptions& options) {
 
 // Asks the store of the outbox that the options name. In a database the table is checked first,
 // because that explains what is missing.
-int ask_outbox(OutboxOptions options, const Command& command, Work work = nullptr) {
+int ask_outbox(OutboxOptions options, const Command& command) {
   options.subscriber = options.place.subscriber;
   options.where.stores = outbox::add_stores_of;
   options.where.adds_tenants = true;
   if (!options.place.is_named()) return operate::ask_one(options, command);
   const int tenants = look_for_tenants(options);
   if (tenants != kOk && tenants != operate::kNotFound) return tenants;
-  if (tenants != kOk && work && options.where.is_database()) return with_session(options, work);
   const Result<OutboxTarget> target = outbox_target(options.place);
   if (!target) return operate::fail({ErrorKind::config, target.error().what, target.error().hint});
   options.subscriber = target->subscriber;
@@ -93,12 +92,15 @@ class OutboxVerb : public operate::Verb {
   void works(Work work) {
     opens([work](const OutboxOptions& given) { return with_session(given, work); })->required();
   }
-  // A named table of a database is shown with its own columns, by `work`.
-  void runs(Command command, Work work = nullptr) {
+  void runs(Command command) {
     asks(std::move(command), exit_code_,
-         [given = own, work](const operate::Options&, const Command& chosen) {
-           return ask_outbox(*given, chosen, work);
+         [given = own](const operate::Options&, const Command& chosen) {
+           return ask_outbox(*given, chosen);
          });
+  }
+  void shows(Command command) {
+    own->only_reads = true;
+    runs(std::move(command));
   }
   void repairs(const char* done) {
     const std::string action = app->get_name();
@@ -126,7 +128,7 @@ void add_looking(CLI::App& parent, int& code) {
                     {"--name orders --url postgresql://localhost/shop --watch 5",
                      "--name orders --url shop.db --json | jq .dead"});
   counts.watches();
-  counts.runs(operate::show_counts, status);
+  counts.shows(operate::show_summary);
 
   OutboxVerb rows(parent, code, "list", "Lists rows; without --state those that are not sent",
                   {"--state retrying", "--name orders --url shop.db --key 42 --json"});
@@ -134,12 +136,12 @@ void add_looking(CLI::App& parent, int& code) {
   rows.filters();
   rows.state();
   rows.limit(50);
-  rows.runs(operate::list_dead, list);
+  rows.shows(operate::list_rows);
 
   OutboxVerb one(parent, code, "show", "Shows rows with payload and headers",
                  {"17 --name orders --url shop.db"});
   one.ids()->required();
-  one.runs(operate::show_dead, show);
+  one.shows(operate::show_rows);
 
   OutboxVerb checks(parent, code, "verify",
                     "Looks for what is wrong; exit code 1 and advice when it finds something",
@@ -179,8 +181,14 @@ void add_changing(CLI::App& parent, int& code) {
   old.yes();
   old.own->adjective = "dead ";
   old.opens([](const OutboxOptions& given) {
-       return given.state == "dead" ? ask_outbox(given, operate::repairs("discard", "deleted"))
-                                    : with_session(given, purge);
+       if (given.state == "dead") return ask_outbox(given, operate::repairs("discard", "deleted"));
+       const int purged = with_session(given, purge);
+       OutboxOptions sent = given;
+       sent.state = "sent";
+       // An error only costs the hint.
+       if (purged == kOk && given.place.subscriber.empty())
+         ask_outbox(sent, operate::hint_unpurged);
+       return purged;
      })
       ->required();
 

@@ -8,9 +8,6 @@
 #include "app/cli/operate/stores.hpp"
 #include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_print.hpp"
-#include "connectors/outbox/kept_headers.hpp"
-#include "drom/base/json.hpp"
-#include "observe/spd_log.hpp"
 #include "outbox/operate/admin.hpp"
 #include "outbox/operate/verify.hpp"
 #include "outbox/table/cdc_slot.hpp"
@@ -29,18 +26,6 @@ int wrong_call(const Error& error) {
 
 using operate::parse_age;
 
-// Without the ids, which add_ids() looks up.
-Result<outbox::Selection> selection_of(const OutboxOptions& options, WallTime now) {
-  const Result<Object> filter = operate::filter_of(options, now);
-  if (!filter) return filter.error();
-  return outbox::Selection{.ids = {},
-                           .key = options.key,
-                           .type = options.type,
-                           .state = options.state,
-                           .older_than = operate::age_of(*filter, "to", now),
-                           .newer_than = operate::age_of(*filter, "from", now)};
-}
-
 // Resolves the shape against the real table. False: the error has been printed.
 bool resolve(DatabaseSession& session, OutboxTarget& target) {
   Result<outbox::TableShape> shape =
@@ -51,50 +36,6 @@ bool resolve(DatabaseSession& session, OutboxTarget& target) {
   }
   target.shape = std::move(*shape);
   return true;
-}
-
-// Subscribers keep their rows in tables of their own. Names those that have selected rows; `effect`
-// says what the command does with that option.
-void point_to_subscribers(DatabaseSession& session, const outbox::TableShape& shape,
-                          const outbox::Selection& selection, const char* effect) {
-  if (shape.foreign()) return;
-  std::fflush(stdout);
-  const auto names = session.run(outbox::subscribers(session.database(), shape.table));
-  if (!names) return;  // an error only costs the hint
-  for (const std::string& name : *names) {
-    const outbox::TableShape queue = outbox::own_shape(outbox::subscriber_table(shape.table, name));
-    const auto rows = session.run(outbox::list(session.database(), queue, selection, 1));
-    if (rows && !rows->empty())
-      std::fprintf(stderr, "hint: --subscriber %s %s\n", escape_controls(name).c_str(), effect);
-  }
-}
-
-// A number is a row id. Any other text is an event id, and stands for the rows that have it.
-// Returns the exit code; an error has been printed.
-int add_ids(DatabaseSession& session, const OutboxTarget& target, const OutboxOptions& options,
-            outbox::Selection& selection) {
-  constexpr int64_t kRowsOfEventMax = 1000;
-  for (const std::string& text : options.texts) {
-    if (const std::optional<int64_t> id = Value(text).to_int()) {
-      selection.ids.push_back(*id);
-      continue;
-    }
-    outbox::Selection event;
-    event.event_id = text;
-    Result<std::vector<Object>> rows = std::vector<Object>();
-    if (!text.empty())
-      rows = session.run(outbox::list(session.database(), target.shape, event, kRowsOfEventMax));
-    if (!rows) return complain(rows.error());
-    for (const Object& row : *rows) selection.ids.push_back(row.find("id")->to_int().value_or(0));
-    if (!rows->empty()) continue;
-    complain(Error(
-        ErrorKind::data,
-        "'" + escape_controls(text) + "' is no row id, and no event id in " + target.shape.table,
-        "ids are whole numbers; `drom outbox list` shows them"));
-    if (!text.empty()) point_to_subscribers(session, target.shape, event, "has such a row");
-    return kUsage;
-  }
-  return kOk;
 }
 
 // Fails for a name that is no subscriber's. The usual advice for a missing table, to create it,
@@ -191,85 +132,24 @@ int init(const OutboxOptions& options) {
   return kOk;
 }
 
-int status(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  if (!options.watch_s) session.fail_when_locked();
-  if (!resolve(session, target)) return kFailed;
-  return operate::watch(session.engine(), options, [&] {
-    const auto result = session.run(outbox::status(session.database(), target.shape));
-    if (!result) return complain(result.error());
-    if (options.json)
-      print_json(to_value(*result));
-    else
-      print_status(*result);
-    return kOk;
-  });
-}
-
-int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  session.fail_when_locked();
-  Result<outbox::Selection> selection = selection_of(options, session.now());
-  if (!selection) return wrong_call(selection.error());
-  if (!resolve(session, target)) return kFailed;
-  if (const int code = add_ids(session, target, options, *selection); code != kOk) return code;
-  auto result =
-      session.run(outbox::list(session.database(), target.shape, *selection, options.limit));
-  if (!result) return complain(result.error());
-  if (options.json)
-    for (Object& row : *result) print_json(Value(std::move(row)));
-  else
-    print_rows(*result, session.now());
-  note_limit(result->size(), options.limit);
-  point_to_subscribers(session, target.shape, *selection, "lists more rows");
-  if (selection->key.empty() || !selection->state.empty() || !selection->ids.empty()) return kOk;
-  selection->state = "sent";
-  const auto sent = session.run(outbox::list(session.database(), target.shape, *selection, 1));
-  std::fflush(stdout);
-  if (sent && !sent->empty())
-    std::fputs("hint: this key also has sent rows; --state sent lists them\n", stderr);
-  return kOk;
-}
-
-int show(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  session.fail_when_locked();
-  if (!resolve(session, target)) return kFailed;
-  for (const std::string& text : options.texts) {
-    outbox::Selection selection;
-    const std::optional<int64_t> id = Value(text).to_int();
-    if (id)
-      selection.ids = {*id};
-    else
-      selection.event_id = text;
-    auto result = session.run(outbox::show(session.database(), target.shape, selection));
-    if (!result) {
-      const int code = complain(result.error());
-      point_to_subscribers(session, target.shape, selection, "has such a row");
-      return id || result.error().kind != ErrorKind::rejected ? code : kUsage;
-    }
-    if (Value* const headers = result->find("headers")) hide_credentials(*headers);
-    std::printf("%s\n", escape_json_controls(to_json_pretty(Value(std::move(*result)))).c_str());
-  }
-  return kOk;
-}
-
-int examine(DatabaseSession& session, OutboxTarget& target, const OutboxOptions&) {
+int examine(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
+  if (options.only_reads && !options.watch_s) session.fail_when_locked();
   return resolve(session, target) ? kOk : kFailed;
 }
 
 int purge(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  Result<outbox::Selection> selection = selection_of(options, session.now());
-  if (!selection) return wrong_call(selection.error());
+  const Result<Object> filter = operate::filter_of(options, session.now());
+  if (!filter) return wrong_call(filter.error());
+  const std::optional<milliseconds> age = operate::age_of(*filter, "to", session.now());
   if (!options.state.empty() && options.state != "sent" && options.state != "done")
     return wrong_call(Error(ErrorKind::config,
                             "purge takes rows that are sent or dead, not " + options.state,
                             "`drom outbox discard` deletes rows that were never sent"));
   if (!resolve(session, target)) return kFailed;
-  const auto result = session.run(
-      outbox::purge_sent(session.database(), session.clock(), target.shape, selection->older_than));
+  const auto result =
+      session.run(outbox::purge_sent(session.database(), session.clock(), target.shape, age));
   if (!result) return wrong_call(result.error());
   operate::say(counted(result->rows, "sent row") + " deleted");
-  selection->state = "sent";
-  point_to_subscribers(session, target.shape, *selection,
-                       "has such rows, which were not deleted; repeat the command with it");
   return kOk;
 }
 

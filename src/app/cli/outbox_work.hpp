@@ -13,6 +13,7 @@ namespace drom::cli {
 struct OutboxOptions : operate::Options {
   OutboxPlace place;
   bool apply = false;
+  bool only_reads = false;
   std::string dialect = "sqlite";
   std::string max_transaction = "5m";
 };
@@ -22,9 +23,6 @@ using Work = int (*)(DatabaseSession&, OutboxTarget&, const OutboxOptions&);
 int with_session(const OutboxOptions& options, Work work);
 
 int init(const OutboxOptions& options);
-int status(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
-int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
-int show(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
 // Only checks the table.
 int examine(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
 int purge(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);

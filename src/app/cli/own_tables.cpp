@@ -1,24 +1,19 @@
 #include "app/cli/own_tables.hpp"
 
-#include "app/cli/operate/stores.hpp"
-#include "app/cli/operate/words.hpp"
 #include "sql/dialect/syntax.hpp"
 
 namespace drom::cli {
 namespace {
 
-int with_tables(const OwnTables& tables, const operate::Options& given, bool create,
-                TableView view) {
+int with_tables(const OwnTables& tables, const operate::Options& given, bool create) {
   int code = kOk;
   const auto session = DatabaseSession::open(given.where.url, create, code);
   if (!session) return code;
-  const Result<Object> filter = operate::filter_of(given, session->now());
-  if (!filter) return operate::fail(filter.error());
+  session->about(tables.main);
   const Result<void> there = session->run(tables.prepare(session->database(), create));
   if (!there) return complain(there.error());
-  session->about(tables.main);
   if (create) std::fputs(tables.ready, stdout);
-  return view ? view(*session, given, *filter) : kOk;
+  return kOk;
 }
 
 }  // namespace
@@ -43,17 +38,17 @@ void add_table_init(CLI::App& parent, const OwnTables& tables, int& exit_code) {
         sql::dialect_of_place(url.empty() ? name->as<std::string>() + "://" : url);
     const sql::Syntax& syntax = sql::Syntax::of(dialect);
     if (*apply)
-      exit_code = with_tables(tables, *given, true, nullptr);
+      exit_code = with_tables(tables, *given, true);
     else
       std::fputs((syntax.script_start() + tables.ddl(syntax)).c_str(), stdout);
   });
 }
 
-operate::Ask ask_tables(const OwnTables& tables, TableView view) {
-  return [tables, view](const operate::Options& given, const operate::Command& command) {
+operate::Ask ask_tables(const OwnTables& tables) {
+  return [tables](const operate::Options& given, const operate::Command& command) {
     if (!given.where.is_database()) return operate::ask_one(given, command);
-    const int code = with_tables(tables, given, false, view);
-    return view || code != kOk ? code : operate::ask_one(given, command);
+    const int code = with_tables(tables, given, false);
+    return code != kOk ? code : operate::ask_one(given, command);
   };
 }
 

@@ -1,5 +1,4 @@
-// What `drom saga`, `groups` and `timers` do with the tables of a database: create them, check them,
-// and show them with their own columns.
+// What `drom saga`, `groups` and `timers` do with the tables of a database: create and check them.
 #pragma once
 
 #include "app/cli/database_session.hpp"
@@ -14,12 +13,8 @@ struct OwnTables {
   std::function<async<Result<void>>(sql::Database& database, bool create)> prepare;
 };
 
-// `filter` is that of operate::filter_of(). Returns the exit code.
-using TableView = int (*)(DatabaseSession&, const operate::Options&, const Object& filter);
-
 void add_table_init(CLI::App& parent, const OwnTables& tables, int& exit_code);
-// In a database it checks the tables, and then runs `view` if there is one. Otherwise it runs the
-// command.
-operate::Ask ask_tables(const OwnTables& tables, TableView view);
+// In a database it checks the tables first, because that explains what is missing.
+operate::Ask ask_tables(const OwnTables& tables);
 
 }  // namespace drom::cli

@@ -1,9 +1,5 @@
 // `drom saga`: shows and repairs durable sagas.
-#include "app/cli/operate/stores.hpp"
-#include "app/cli/outbox_print.hpp"
 #include "app/cli/own_tables.hpp"
-#include "drom/base/json.hpp"
-#include "observe/spd_log.hpp"
 #include "saga/operate/operate.hpp"
 #include "saga/operate/stores.hpp"
 
@@ -15,54 +11,6 @@ const OwnTables kSagaTables{
     [](sql::Database& database, bool create) {
       return durable::prepare(database, saga::tables(), create, "drom saga init");
     }};
-
-void print_sagas(const sql::Rows& table, bool json) {
-  std::vector<std::vector<std::string>> lines{table.columns};
-  for (size_t i = 0; i < table.rows.size(); ++i) {
-    if (json) std::puts(escape_json_controls(to_json(table.object(i))).c_str());
-    lines.emplace_back();
-    for (const Value& cell : table.rows[i])
-      lines.back().push_back(cell.is_null() ? "-" : escape_controls(cell.to_text()));
-  }
-  if (!json) print_table(lines);
-}
-
-int count_sagas(DatabaseSession& session, const operate::Options& given, const Object&) {
-  saga::Store store(session.database(), session.clock());
-  return operate::watch(session.engine(), given, [&] {
-    const Result<sql::Rows> counts = session.run(saga::count(store));
-    if (counts) print_sagas(*counts, given.json);
-    const int code = counts ? kOk : complain(counts.error());
-    return !counts && given.watch_s && counts.error().retryable() ? kOk : code;
-  });
-}
-
-int list_sagas(DatabaseSession& session, const operate::Options& given, const Object& times) {
-  saga::Store store(session.database(), session.clock());
-  const saga::Filter filter{.name = given.type,
-                            .status = given.status,
-                            .step = given.step,
-                            .error = given.error,
-                            .id = given.texts.empty() ? "" : given.texts.front(),
-                            .key = given.key,
-                            .phase = given.state,
-                            .older_than = operate::age_of(times, "to", session.now()),
-                            .newer_than = operate::age_of(times, "from", session.now()),
-                            .limit = given.limit};
-  const Result<sql::Rows> sagas = session.run(saga::list(store, filter));
-  if (!sagas) return complain(sagas.error());
-  print_sagas(*sagas, given.json);
-  note_limit(sagas->rows.size(), given.limit);
-  return kOk;
-}
-
-int show_saga(DatabaseSession& session, const operate::Options& given, const Object&) {
-  saga::Store store(session.database(), session.clock());
-  const Result<Value> one = session.run(saga::show(store, given.texts.front()));
-  if (!one) return complain(one.error());
-  std::puts(escape_json_controls(to_json_pretty(*one)).c_str());
-  return kOk;
-}
 
 void add_saga_filters(operate::Verb& verb) {
   operate::Options& given = *verb.options;
@@ -91,7 +39,7 @@ void add_saga(CLI::App& app, int& exit_code) {
 
   operate::Verb counts = add("status", "Counts sagas by name, definition and status", "--watch 5");
   counts.watches();
-  counts.asks(operate::show_counts, exit_code, ask_tables(kSagaTables, count_sagas));
+  counts.asks(operate::show_summary, exit_code, ask_tables(kSagaTables));
 
   operate::Verb rows =
       add("list", "Lists sagas, oldest first; without a state the open ones", "--state parked");
@@ -100,12 +48,12 @@ void add_saga(CLI::App& app, int& exit_code) {
   rows.state();
   add_saga_filters(rows);
   rows.limit(100);
-  rows.asks(operate::list_dead, exit_code, ask_tables(kSagaTables, list_sagas));
+  rows.asks(operate::list_rows, exit_code, ask_tables(kSagaTables));
 
   operate::Verb one = add("show", "Shows a saga with its path, steps, signals and history",
                           "order/42 --url shop.db");
   one.ids()->required()->expected(1)->allow_extra_args(false);
-  one.asks(operate::show_dead, exit_code, ask_tables(kSagaTables, show_saga));
+  one.asks(operate::show_rows, exit_code, ask_tables(kSagaTables));
 
   for (const auto& [name, doc] :
        {std::pair("retry", "Retries sagas now; without a name or a state the parked ones"),
@@ -119,7 +67,7 @@ void add_saga(CLI::App& app, int& exit_code) {
     verb.changes();
     if (name == std::string_view("abandon"))
       verb.app->add_flag("--yes", verb.options->yes, "Needed without the name of a saga");
-    verb.asks(operate::repairs(name, ""), exit_code, ask_tables(kSagaTables, nullptr));
+    verb.asks(operate::repairs(name, ""), exit_code, ask_tables(kSagaTables));
   }
 }
 

@@ -1,6 +1,5 @@
 #include "connectors/outbox/kept_headers.hpp"
 
-#include "base/json_rules.hpp"
 #include "config/secrets.hpp"
 #include "durable/stored_message.hpp"
 #include "model/header_nature.hpp"
@@ -137,18 +136,6 @@ Result<void> restore_local_headers(Exchange& exchange) {
   }
   const Value* const exact = stored.find(kExact);
   return exact ? apply_exact_form(exact->raw(), exchange) : Result<void>();
-}
-
-void hide_credentials(Value& row_headers) {
-  Result<Value> headers = row_headers.is_object()
-                              ? Result<Value>(row_headers)
-                              : read_json(row_headers.letters(), {.ignores_rest = true});
-  if (!headers || !headers->is_object()) return;
-  for (const std::string_view name : {kSent, kExact}) {
-    if (!headers->as_object()->find(name)) continue;
-    headers->object().set(name, "xxxxx");
-    row_headers = Value(to_json(*headers));
-  }
 }
 
 }  // namespace drom

@@ -12,7 +12,5 @@ namespace drom {
 Result<void> keep_local_headers(Exchange& exchange, std::string_view options);
 // Errors: data.
 Result<void> restore_local_headers(Exchange& exchange);
-// Masks credentials in a row's headers (JSON text) for display.
-void hide_credentials(Value& row_headers);
 
 }  // namespace drom

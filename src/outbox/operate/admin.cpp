@@ -21,16 +21,8 @@ namespace {
 
 using sql::Dialect;
 
-std::string list_columns(const Syntax& syntax) {
-  return "SELECT v.id, v.event_id, " + key_sql(syntax, "v") +
-         ", v.type, v.state, v.attempts, v.created_at, v.available_at, v.next_attempt_at, v.sent_at, v.last_error";
-}
-
-std::vector<Object> objects(const sql::Rows& rows) {
-  std::vector<Object> out;
-  out.reserve(rows.rows.size());
-  for (size_t i = 0; i < rows.rows.size(); ++i) out.push_back(rows.object(i));
-  return out;
+Value ms_or_null(const std::optional<milliseconds>& duration) {
+  return duration ? Value(int64_t{duration->count()}) : Value();
 }
 
 std::vector<sql::Command> backlog_commands(const Syntax& syntax, const TableShape& shape) {
@@ -131,6 +123,58 @@ async<Result<Status>> status(sql::Database& database, TableShape shape) {
   co_return out;
 }
 
+Object summary_of(const Status& status) {
+  Object out;
+  for (const std::string& state : states()) out.append(state, status.count(state));
+  for (const auto& [state, count] : status.counts) out.set(state, count);
+  out.append("oldest_due_ms", ms_or_null(status.oldest_due));
+  List relays;
+  for (const auto& relay : status.relays) {
+    Object entry;
+    entry.append("owner", relay.owner);
+    entry.append("buckets", relay.buckets);
+    relays.emplace_back(std::move(entry));
+  }
+  out.append("relays", std::move(relays));
+  List buckets;
+  for (const auto& lag : status.backlog.lags) {
+    Object entry;
+    entry.append("bucket", lag.bucket);
+    entry.append("due", lag.due);
+    entry.append("oldest_id", lag.oldest_id);
+    entry.append("oldest_ms", ms_or_null(lag.oldest));
+    buckets.emplace_back(std::move(entry));
+  }
+  out.append("buckets", std::move(buckets));
+  Value holder;
+  if (const sql::VacuumHolder* const session = oldest_session(status.holders)) {
+    Object entry;
+    entry.append("pid", session->pid);
+    entry.append("age_ms", int64_t{session->age->count()});
+    entry.append("state", session->state);
+    entry.append("query", session->query);
+    holder = std::move(entry);
+  }
+  out.append("open_transaction", std::move(holder));
+  if (!status.subscribers.empty()) {
+    List subscribers;
+    for (const Status& subscriber : status.subscribers) {
+      Object entry = summary_of(subscriber);
+      entry.set("subscriber", subscriber.subscriber);
+      subscribers.emplace_back(std::move(entry));
+    }
+    out.append("subscribers", std::move(subscribers));
+  }
+  if (!status.log) return out;
+  Object log;
+  log.append("due", status.log->due);
+  log.append("oldest_due_ms", ms_or_null(status.log->oldest));
+  log.append("relay", status.log->relay.empty() ? Value() : Value(status.log->relay));
+  log.append("bytes", status.log->bytes);
+  out.append("log", std::move(log));
+  return out;
+}
+
 async<Result<Backlog>> backlog(sql::Database& database, TableShape shape) {
   Result<std::vector<sql::Rows>> results =
       co_await run_all_by_index(database, backlog_commands(Syntax::of(database.dialect()), shape));
@@ -186,39 +230,6 @@ async<Result<GivenUp>> given_up(sql::Database& database, TableShape shape) {
   if (!rows) co_return std::move(rows.error());
   const GivenUp out{sql::integer(rows->rows.at(0)[0]), sql::integer(rows->rows.at(0)[1])};
   co_return out;
-}
-
-async<Result<std::vector<Object>>> list(sql::Database& database, TableShape shape,
-                                        Selection selection, int64_t limit) {
-  const Syntax& syntax = Syntax::of(database.dialect());
-  Where where;
-  add_selection(syntax, where, selection);
-  if (selection.state.empty() && selection.ids.empty() && selection.event_id.empty())
-    where.add("v.state <> 'sent'");
-  std::string text = list_columns(syntax) + ", CASE WHEN v.state = 'due' THEN " +
-                     blocker_sql(syntax, shape, "NOT " + syntax.is_past("w.next_attempt_at")) +
-                     " END AS waits_for" + from_view(syntax, shape) + where.text + " ORDER BY " +
-                     view_columns(shape).place +
-                     syntax.limit(syntax.cast(where.bind(limit), "bigint"));
-  Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
-  if (!rows) co_return std::move(rows.error());
-  co_return objects(*rows);
-}
-
-async<Result<Object>> show(sql::Database& database, TableShape shape, Selection selection) {
-  const Syntax& syntax = Syntax::of(database.dialect());
-  Where where;
-  add_selection(syntax, where, selection);
-  std::string text = list_columns(syntax) + ", v.bucket, v.headers, v.payload, v.payload_bytes" +
-                     from_view(syntax, shape) + where.text + " ORDER BY v.id" + syntax.limit(1);
-  Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
-  if (!rows) co_return std::move(rows.error());
-  const std::string named = selection.ids.empty() ? "event '" + selection.event_id + "'"
-                                                  : "row " + std::to_string(selection.ids.front());
-  if (rows->rows.empty())
-    co_return Error(ErrorKind::rejected, "there is no " + named + " in " + shape.table,
-                    "`drom outbox list` shows the ids");
-  co_return rows->object(0);
 }
 
 std::string init_ddl(Dialect dialect, const TableShape& shape) {

@@ -53,21 +53,13 @@ struct Status {
   std::vector<Status> subscribers;
 };
 
-struct Selection {
-  std::vector<int64_t> ids;
-  std::string key;
-  std::string type;
-  std::string state;
-  std::optional<milliseconds> older_than;  // since the row was written
-  std::string event_id{};
-  std::optional<milliseconds> newer_than{};
-};
-
 // All row states.
 const std::vector<std::string>& states();
 
 // Counts all rows, which is slow on a large table.
 async<Result<Status>> status(sql::Database& database, TableShape shape);
+// As `drom outbox status --json` prints it.
+Object summary_of(const Status& status);
 async<Result<Backlog>> backlog(sql::Database& database, TableShape shape);
 // Whether a live relay holds a lease of the resource.
 async<Result<bool>> has_relay(sql::Database& database, std::string table);
@@ -79,12 +71,6 @@ struct GivenUp {
   int64_t parked = 0;
 };
 async<Result<GivenUp>> given_up(sql::Database& database, TableShape shape);
-// Returns rows as objects of column -> value. `waits_for` is the id of the row of the same key that
-// blocks it, or null. Without a state in `selection`, lists all unsent rows.
-async<Result<std::vector<Object>>> list(sql::Database& database, TableShape shape,
-                                        Selection selection, int64_t limit);
-// The first selected row with payload and headers; an error of kind rejected when there is no such row.
-async<Result<Object>> show(sql::Database& database, TableShape shape, Selection selection);
 
 enum class Action : uint8_t {
   retry,    // dead, parked and waiting rows become due, with all their attempts

@@ -11,6 +11,7 @@
 #include "outbox/table/foreign_table.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/message.hpp"
+#include "spi/operate/shown_message.hpp"
 #include "sql/action_log.hpp"
 #include "sql/column.hpp"
 #include "sql/lease/leases.hpp"
@@ -19,6 +20,8 @@ namespace drom::outbox {
 namespace {
 
 using work::Phase;
+
+constexpr const char* kPayloadColumns = ", v.payload, v.payload_bytes";
 
 std::optional<WallTime> moment_of(const Object& columns, std::string_view name) {
   const Result<WallTime> at = to_moment(*columns.find(name));
@@ -136,7 +139,7 @@ std::string OutboxWork::select_list(bool in_log, bool with_payload) const {
          ", v.type, v.state, v.attempts, v.created_at, v.available_at, "
          "v.next_attempt_at, v.sent_at, v.last_error, v.headers, v.trace, v.expired, " +
          columns_.entry + " AS entry, " + phase_sql() + " AS phase, " + blocker + " AS blocker" +
-         (with_payload ? ", v.payload, v.payload_bytes" : "");
+         (with_payload ? kPayloadColumns : "");
 }
 
 async<Result<sql::Rows>> OutboxWork::read(sql::Command command) {
@@ -165,6 +168,11 @@ WorkRows OutboxWork::to_rows(const sql::Rows& rows, bool in_log) const {
     item.attempts = sql::integer(*row.columns.find("attempts"));
     item.created = moment_of(row.columns, "created_at");
     item.trace_id = trace_id_of(row.columns);
+    item.columns.set("id", in_log || shape_.by_name() ? Value(item.id) : Value(row.number));
+    for (const char* const name : {"event_id", "key", "type", "state", "attempts", "created_at",
+                                   "available_at", "next_attempt_at", "sent_at", "last_error"})
+      item.columns.set(name, *row.columns.find(name));
+    if (in_log) item.columns.set("state", item.state);
   }
   return out;
 }
@@ -207,14 +215,15 @@ bool OutboxWork::has_id(const WorkRow& row, const std::string& id) const {
                                spellings(id).front() == spellings(row.item.id).front());
 }
 
-async<Result<WorkRows>> OutboxWork::find(std::string id, work::Query filter, bool with_payload) {
+async<Result<WorkRows>> OutboxWork::find(std::string id, work::Query filter,
+                                         std::string more_columns) {
   const bool in_log = table_.logged && id.starts_with(kInLog);
   if (in_log) id.erase(0, kInLog.size());
   Where where;
   where.bind(name_list({id}));
   add_filter(filter, where);
   if (in_log) where.add("v.unsent = 1");
-  sql::Command command{select_list(in_log, with_payload) +
+  sql::Command command{select_list(in_log, false) + more_columns +
                            from(in_log, is_listed(syntax_, named_rows("t"))) + where.text,
                        std::move(where.params)};
   const Result<sql::Rows> rows = co_await read(std::move(command));
@@ -255,8 +264,9 @@ async<Result<void>> OutboxWork::explain_waits(WorkRows& rows) {
       runs[row.in_log] = !found || *found;  // what cannot be read is not claimed
     }
     row.item.wait = wait_of(row, table_, moves && runs[row.in_log], clock_.wall());
-    if (const std::optional<int64_t> id = row_number(row.item.wait.item))
-      if (std::ranges::count(blockers, *id) == 0) blockers.push_back(*id);
+    const std::optional<int64_t> id = row_number(row.item.wait.item);
+    if (id && std::ranges::count(blockers, *id) == 0) blockers.push_back(*id);
+    row.item.columns.set("waits_for", id ? Value(*id) : Value());
   }
   if (!shape_.by_name() || blockers.empty()) co_return Result<void>();
   // drom_trouble has only the hashes of their names.
@@ -268,7 +278,10 @@ async<Result<void>> OutboxWork::explain_waits(WorkRows& rows) {
   if (!found) co_return found.error();
   std::map<std::string, std::string> names;
   for (const List& row : found->rows) names[row[0].to_text()] = row[1].to_text();
-  for (WorkRow& row : rows) row.item.wait.item = names[row.item.wait.item];
+  for (WorkRow& row : rows) {
+    row.item.wait.item = names[row.item.wait.item];
+    if (!row.item.wait.item.empty()) row.item.columns.set("waits_for", row.item.wait.item);
+  }
   co_return Result<void>();
 }
 
@@ -304,7 +317,7 @@ Object OutboxWork::facts_of(const WorkRow& row) const {
 
 async<Result<work::Detail>> OutboxWork::show(std::string id) {
   work::Query any;
-  Result<WorkRows> rows = co_await find(id, std::move(any), true);
+  Result<WorkRows> rows = co_await find(id, std::move(any), kPayloadColumns);
   if (!rows) co_return std::move(rows.error());
   if (rows->empty())
     co_return Error(ErrorKind::rejected, "there is no event '" + id + "' in " + shape_.table,
@@ -323,6 +336,32 @@ async<Result<work::Detail>> OutboxWork::show(std::string id) {
   if (!recorded) co_return recorded.error();
   for (work::StoredMessage& original : out.originals) hide_members(original.headers);
   co_return out;
+}
+
+async<Result<Value>> OutboxWork::summary(work::Query) {
+  const Result<Status> all = co_await status(database_, shape_);
+  if (!all) co_return all.error();
+  co_return Value(List(1, Value(summary_of(*all))));
+}
+
+async<Result<Value>> OutboxWork::record(std::string id) {
+  work::Query any;
+  const Result<WorkRows> rows =
+      co_await find(id, std::move(any), std::string(", v.bucket") + kPayloadColumns);
+  if (!rows) co_return rows.error();
+  if (rows->empty())
+    co_return Error(ErrorKind::rejected, "there is no event '" + id + "' in " + shape_.table);
+  const Object& columns = rows->front().columns;
+  const work::StoredMessage stored = shown_message(columns), shown = work::masked(stored);
+  Object out;
+  out.set("bucket", *columns.find("bucket"));
+  out.set("headers",
+          columns.find("headers")->is_null() ? Value() : Value(to_json(Value(shown.headers))));
+  for (const char* const name : {"payload", "payload_bytes"}) {
+    const Value& value = *columns.find(name);
+    out.set(name, value.is_null() || shown.body == stored.body ? value : Value(shown.body));
+  }
+  co_return Value(std::move(out));
 }
 
 }  // namespace drom::outbox

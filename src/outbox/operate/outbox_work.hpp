@@ -68,6 +68,8 @@ class OutboxWork final : public work::StoredWork {
   async<Result<work::Counts>> count() override;
   async<Result<work::Page>> list(work::Query query) override;
   async<Result<work::Detail>> show(std::string id) override;
+  async<Result<Value>> summary(work::Query query) override;
+  async<Result<Value>> record(std::string id) override;
   async<Result<work::Changed>> act(work::Order order) override;
 
  private:
@@ -80,7 +82,7 @@ class OutboxWork final : public work::StoredWork {
   Listed named_rows(std::string_view alias) const;
   std::string name_list(const std::vector<std::string>& ids) const;
   bool has_id(const WorkRow& row, const std::string& id) const;
-  async<Result<WorkRows>> find(std::string id, work::Query filter, bool with_payload);
+  async<Result<WorkRows>> find(std::string id, work::Query filter, std::string more_columns);
   async<Result<void>> explain_waits(WorkRows& rows);
   async<Result<bool>> relay_runs(bool in_log);
   Object facts_of(const WorkRow& row) const;

@@ -21,28 +21,6 @@ void add_older(const Syntax& syntax, Where& where, std::string_view column,
             syntax.cast(where.bind(int64_t{older_than.count()}), "bigint"));
 }
 
-void add_selection(const Syntax& syntax, Where& where, const Selection& selection) {
-  if (!selection.ids.empty())
-    where.add(syntax.in_ids("v.id", where.bind(id_list(syntax.dialect, selection.ids))));
-  if (!selection.key.empty())
-    where.add(syntax.same(key_sql(syntax, "v"), syntax.cast(where.bind(selection.key), "text")));
-  if (!selection.type.empty())
-    where.add("v.type = " + syntax.cast(where.bind(selection.type), "text"));
-  if (selection.state == "retrying")
-    where.add("v.state IN ('due', 'waiting') AND v.next_attempt_at IS NOT NULL");
-  else if (selection.state == "scheduled")
-    where.add("v.state = 'waiting' AND v.next_attempt_at IS NULL");
-  else if (selection.state == "done" || selection.state == "copied")
-    where.add("v.state = 'sent'");
-  else if (!selection.state.empty())
-    where.add("v.state = " + syntax.cast(where.bind(selection.state), "text"));
-  if (!selection.event_id.empty()) where.add(is_event(syntax, where, selection.event_id));
-  if (selection.older_than) add_older(syntax, where, "v.created_at", *selection.older_than);
-  if (selection.newer_than)
-    where.add(syntax.age_ms("v.created_at") +
-              " <= " + syntax.cast(where.bind(int64_t{selection.newer_than->count()}), "bigint"));
-}
-
 std::string blocker_sql(const Syntax& syntax, const TableShape& shape, const std::string& waits) {
   const std::string indexed = shape.foreign() ? "key" : OutboxSql::of(syntax).waiting_key();
   const std::string of_key = syntax.same("w." + syntax.quoted(indexed), key_sql(syntax, "v")) +

@@ -22,7 +22,6 @@ struct Where {
 std::string from_view(const Syntax& syntax, const TableShape& shape);
 void add_older(const Syntax& syntax, Where& where, std::string_view column,
                milliseconds older_than);
-void add_selection(const Syntax& syntax, Where& where, const Selection& selection);
 // The first row `w` of its key that has failed or is parked, comes before row `v`, and `waits`.
 std::string blocker_sql(const Syntax& syntax, const TableShape& shape, const std::string& waits);
 

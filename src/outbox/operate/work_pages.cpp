@@ -315,7 +315,7 @@ async<Result<work::Page>> OutboxWork::list(work::Query query) {
   if (searches && !query.text.empty()) {
     work::Query rest = query;
     rest.text.clear();
-    Result<WorkRows> named = co_await find(query.text, std::move(rest), false);
+    Result<WorkRows> named = co_await find(query.text, std::move(rest), std::string());
     if (!named) co_return std::move(named.error());
     for (const WorkRow& row : *named) shown.push_back(row.item.id);
     if (query.after.empty()) rows = std::move(*named);

@@ -46,10 +46,10 @@ class GuidTableDb : public ForeignDb {
     return harness.run(prepare_shape(*database, shape_of(read(options())), SentPolicy::mark, true))
         .value();
   }
-  int64_t act(const std::string& action, const Object& row) {
+  int64_t act(const std::string& action, const work::Item& row) {
     OutboxWork store(*database, *clock, {resolved(), "events"});
     const Result<work::Changed> done =
-        harness.run(store.act({action, {row.find("event_id")->to_text()}, "ann"}));
+        harness.run(store.act({action, {row.id}, "ann"}));
     EXPECT_TRUE(done.ok()) << done.error().message();
     return done ? done->count : -1;
   }
@@ -176,9 +176,10 @@ TEST_P(GuidTableDb, AnOperatorListsAndRepairsItsRows) {
   add("held", 2, "b");
   add("gone", 3, "c");
   EXPECT_EQ(harness.run(given_up(*database, resolved())).value().dead, 1);
-  const std::vector<Object> rows = harness.run(list(*database, resolved(), {}, 10)).value();
+  OutboxWork store(*database, *clock, {resolved(), "events"});
+  const std::vector<work::Item> rows = harness.run(store.list({})).value().items;
   ASSERT_EQ(rows.size(), 3U);
-  EXPECT_EQ(rows[0].find("state")->to_text(), "dead");
+  EXPECT_EQ(rows[0].state, "dead");
   EXPECT_EQ(harness.run(revive_dead(*database, *clock, resolved())).value().rows, 1);
   EXPECT_EQ(act("park", rows[1]), 1);
   EXPECT_EQ(act("discard", rows[2]), 1);

@@ -6,7 +6,6 @@ import sys
 import unittest
 import uuid
 
-from releases import released_program
 from service import data_folder
 from topology import Engine, require, until
 
@@ -36,16 +35,16 @@ class Schemas(unittest.TestCase):
         self.sql(f"SET search_path = {schema}; " + subprocess.check_output([sys.argv[1], *init, "--dialect", "postgres"], text=True)
                  + ("" if schema == "public" else "; DROP TABLE drom_lease"))
 
-    def run_routes(self, schema, routes, program=None):
+    def run_routes(self, schema, routes):
         beans = f'- beans: [{{ name: db, type: drom.postgres, properties: {{ url: "{self.url_of(schema)}" }} }}]\n'
-        engine = Engine(self.folder, uuid.uuid4().hex, beans + routes, program=program).start()
+        engine = Engine(self.folder, uuid.uuid4().hex, beans + routes).start()
         self.addCleanup(engine.kill)
         until(lambda: engine.page("/health/startup")[0] == 200, "the start")
         return engine
 
-    def relay(self, schema, uri, program=None):
+    def relay(self, schema, uri):
         steps = """[validate: { simple: "${body} != 'bad'" }, log: "got ${body}"]"""
-        return self.run_routes(schema, f'- from: {{ uri: "outbox:{uri}&maxPollDelay=50&lease=3s", steps: {steps} }}', program)
+        return self.run_routes(schema, f'- from: {{ uri: "outbox:{uri}&maxPollDelay=50&lease=3s", steps: {steps} }}')
 
     def gets_all(self, relay, table):
         self.sql(f"INSERT INTO {table} (key, payload) SELECT i, '{table}:' || i FROM generate_series(1, 40) AS i")
@@ -108,20 +107,6 @@ class Schemas(unittest.TestCase):
           steps: [saga: { name: s, correlation: { constant: a }, steps: [sagaStep: { name: a, steps: [log: a] }] }] }""")
         tables = "SELECT schemaname, tablename FROM pg_tables WHERE tablename IN ('drom_lease', 'drom_saga', 'drom_timer') ORDER BY 1, 2"
         self.assertEqual(self.sql(tables).split(), ["a|drom_saga", "a|drom_timer", "b|drom_lease", "public|drom_lease"])
-
-    def test_a_process_stands_back_for_an_earlier_release(self):
-        program = released_program("0.2.0", self.folder)
-        self.create("a", "outbox", "init", "--name", "x", "--mode", "log")
-        new = self.relay("a", "x?mode=log")
-        old = self.relay("a", "x?mode=log", program)
-        until(lambda: "stands back" in new.log(), "the warning")
-        until(lambda: not self.sql("SELECT 1 FROM drom_lease WHERE resource LIKE 'a.%' AND bucket >= 0 AND expires_at > now()"), "no lease")
-        for relay in old, new:
-            self.assertNotIn("got", new.log())
-            self.gets_all(relay, "a.outbox_x")
-            self.gets_all(relay, "a.outbox_x_log")
-            self.assertEqual(relay.stop(), 0)
-            self.assertEqual(self.sql("SELECT count(*) FROM a.outbox_x WHERE status <> 'sent'"), "0")
 
     def test_a_dead_row_of_one_schema_holds_back_no_row_of_another(self):
         for schema, first, second in ("a", "bad", "good"), ("b", "good", "bad"):

@@ -22,22 +22,6 @@ async<Result<sql::Rows>> select(Store& store, sql::Command command) {
   co_return found;
 }
 
-async<Result<Object>> head_of(Store& store, const std::string& which) {
-  const size_t slash = which.find('/');
-  const sql::Command command = store.command(
-      "SELECT id, service, name, correlation, definition, status, step, last_error, runner, version, "
-      "created_at, wake_at, deadline_at, ended_at FROM drom_saga "
-      "WHERE id = $1{text} OR (name = $2{text} AND {EXACT correlation = $3{text}})",
-      {which, which.substr(0, slash), slash == std::string::npos ? "" : which.substr(slash + 1)});
-  const Result<sql::Rows> found = co_await select(store, command);
-  if (!found) co_return found.error();
-  if (found->rows.size() == 1) co_return found->object(0);
-  co_return Error(
-      ErrorKind::rejected,
-      (found->rows.empty() ? "there is no saga " : "several services have a saga ") + which,
-      "give NAME/CORRELATION, or an id as `drom saga list` shows it");
-}
-
 // A saga that cannot be read keeps every process from starting, so it must be possible to end it.
 Record stand_in(const Object& head) {
   Record out;
@@ -77,48 +61,26 @@ Error not_allowed(const std::string& verb, const Record& record) {
 
 }  // namespace
 
-async<Result<sql::Rows>> count(Store& store) {
+async<Result<sql::Rows>> count(Store& store, std::string service) {
   return select(
       store,
-      store.command("SELECT name, nullif(definition, '') AS definition, status, count(*) AS sagas, "
-                    "min(created_at) AS oldest_at, min(wake_at) AS due_at FROM drom_saga AS s "
-                    "GROUP BY s.name, s.definition, s.status ORDER BY 1, 2, 3",
-                    {}));
+      store.command(
+          "SELECT name, nullif(definition, '') AS definition, status, count(*) AS sagas, "
+          "min(created_at) AS oldest_at, min(wake_at) AS due_at FROM drom_saga AS s "
+          "WHERE service = $1{text} GROUP BY s.name, s.definition, s.status ORDER BY 1, 2, 3",
+          {std::move(service)}));
 }
 
-async<Result<sql::Rows>> list(Store& store, Filter filter) {
-  // replace() finds a text in all dialects, and no character of it is a wildcard.
-  static const std::string kSelect =
-      "SELECT id, name, correlation, status, step, created_at, last_error FROM drom_saga "
-      "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND "
-      "(ended_at IS NULL OR $13{text} IS NOT NULL OR $16{text} IS NOT NULL))) "
-      "AND ($4{text} IS NULL OR step = $4{text} OR {begins} "
-      "OR step LIKE $8{text} ESCAPE '!' OR step LIKE $9{text} ESCAPE '!' OR step LIKE $10{text} ESCAPE '!') "
-      "AND ($6{text} IS NULL OR replace(last_error, $6{text}, '') <> last_error) "
-      "AND ($7{bigint} IS NULL OR created_at < {now} - $7{bigint}) "
-      "AND ($11{bigint} IS NULL OR created_at >= {now} - $11{bigint}) "
-      "AND ($12{text} IS NULL OR {EXACT correlation = $12{text}}) "
-      "AND ($13{text} IS NULL OR id = $13{text} OR (name = $14{text} AND {EXACT correlation = $15{text}})) "
-      "AND ($16{text} IS NULL OR status = $16{text} OR " +
-      std::string(kPhaseOfRow) + " = $16{text}) ORDER BY created_at, id {LIMIT $3{bigint}}";
-  const size_t slash = filter.id.find('/');
-  std::string pattern;
-  for (const char c : filter.step)
-    pattern.append(std::string_view("!%_[").find(c) == kNone ? "" : "!") += c;
-  return select(
-      store, store.command(
-                 kSelect.c_str(),
-                 {or_null(filter.name), or_null(filter.status), filter.limit, or_null(filter.step),
-                  filter.step + "[", or_null(filter.error), or_null(filter.older_than),
-                  pattern + ", %", "%, " + pattern + ", %", "%, " + pattern,
-                  or_null(filter.newer_than), or_null(filter.key), or_null(filter.id),
-                  filter.id.substr(0, slash), filter.id.substr(slash + 1), or_null(filter.phase)}));
-}
-
-async<Result<Value>> show(Store& store, std::string which) {
-  Result<Object> out = co_await head_of(store, which);
-  if (!out) co_return out.error();
-  const Result<Record> record = co_await store.load(out->find("id")->to_text(), nullptr, false);
+async<Result<Value>> show(Store& store, std::string id) {
+  const sql::Command of_saga = store.command(
+      "SELECT id, service, name, correlation, definition, status, step, last_error, runner, version, "
+      "created_at, wake_at, deadline_at, ended_at FROM drom_saga WHERE id = $1{text}",
+      {id});
+  const Result<sql::Rows> head = co_await select(store, of_saga);
+  if (!head) co_return head.error();
+  if (head->rows.empty()) co_return Error(ErrorKind::rejected, "there is no saga " + id);
+  Object out = head->object(0);
+  const Result<Record> record = co_await store.load(id, nullptr, false);
   if (!record) co_return record.error();
   static constexpr std::pair<const char*, const char*> kParts[] = {
       {"steps",
@@ -136,9 +98,9 @@ async<Result<Value>> show(Store& store, std::string which) {
     if (!found) co_return found.error();
     List items;
     for (size_t i = 0; i < found->rows.size(); ++i) items.emplace_back(found->object(i));
-    out->set(part.first, std::move(items));
+    out.set(part.first, std::move(items));
   }
-  List& steps = out->find("steps")->list();
+  List& steps = out.find("steps")->list();
   List shown;
   for (const size_t i : in_order(*record)) {
     if (i >= steps.size()) continue;
@@ -157,8 +119,8 @@ async<Result<Value>> show(Store& store, std::string which) {
     step.set("ended_by", signals_of(*record, i));
   }
   steps = std::move(shown);
-  out->set("path", path_of(*record));
-  co_return Value(std::move(*out));
+  out.set("path", path_of(*record));
+  co_return Value(std::move(out));
 }
 
 async<Result<Record>> lock_for_repair(Store& store, UnitOfWork& unit, std::string id,

@@ -1,22 +1,14 @@
 // What `drom saga` reads and changes. It needs no routes: running processes make the calls.
-// `which` is an id or NAME/CORRELATION. Stored messages are never shown. Event loop thread only.
+// Stored messages are never shown. Event loop thread only.
 #pragma once
 
 #include "saga/store/store.hpp"
 
 namespace drom::saga {
 
-struct Filter {
-  std::string name, status;    // empty: any name, any open status
-  std::string step, error;     // empty: any; a step without its items, and a part of last_error
-  std::string id, key, phase;  // empty: any; `id` can be NAME/CORRELATION
-  std::optional<milliseconds> older_than, newer_than;
-  int64_t limit = 100;
-};
-
-async<Result<sql::Rows>> count(Store& store);
-async<Result<sql::Rows>> list(Store& store, Filter filter);
-async<Result<Value>> show(Store& store, std::string which);
+// Counts by name, definition and status.
+async<Result<sql::Rows>> count(Store& store, std::string service);
+async<Result<Value>> show(Store& store, std::string id);
 
 // The three parts of a repair, for several sagas in one unit. `verb` is retry, compensate, abandon,
 // edit, which retries, or discard, which abandons. It goes into the history with `note`.

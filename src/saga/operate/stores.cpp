@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "durable/operate.hpp"
 #include "durable/shown_form.hpp"
 #include "saga/operate/operate.hpp"
 #include "saga/operate/work_lists.hpp"
@@ -79,6 +80,12 @@ class SagaWork final : public work::StoredWork {
     out->originals = std::move(recorded.originals);
     co_return out;
   }
+
+  async<Result<Value>> summary(work::Query) override {
+    const Result<sql::Rows> rows = co_await saga::count(store_, info_.name);
+    co_return durable::objects_of(rows);
+  }
+  async<Result<Value>> record(std::string id) override { return saga::show(store_, std::move(id)); }
 
   async<Result<work::Changed>> act(work::Order order) override {
     Result<void> done = durable::check_order(info_, order);

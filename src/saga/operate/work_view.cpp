@@ -262,6 +262,13 @@ async<Result<WorkView::Saga>> WorkView::describe(const List& row) {
            .step = row[17].to_int(),
            .hash = row[3].to_text(),
            .more = {}};
+  Object& columns = out.item.columns;
+  columns.set("name", out.item.type);
+  columns.set("correlation", row[2]);
+  columns.set("status", head.status);
+  columns.set("step", row[5]);
+  columns.set("created_at", moment_of(row[9]));
+  columns.set("last_error", row[11]);
   out.more.set("steps begun", row[13].to_text());
   if (!head.step.empty()) out.more.set("step", head.step);
   if (!out.hash.empty()) out.more.set("definition", out.hash);

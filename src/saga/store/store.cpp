@@ -214,9 +214,7 @@ sql::Command Store::command(const char* text, List params) {
                              {{"insert", syntax_.insert_new()},
                               {"unless_known", syntax_.unless_known()},
                               {"still_due", ""},
-                              {"begins", syntax_.begins("step", "$5{text}")},
                               {"expired", syntax_.is_past("expires_at")},
-                              {"expires", syntax_.after_ms("$2")},
                               {"won", kWon}});
   return {sql, std::move(params)};
 }

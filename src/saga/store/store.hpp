@@ -20,7 +20,7 @@ class Store {
   std::string new_id() { return rng_.uuid(); }
   int64_t new_stamp() { return static_cast<int64_t>(rng_.next() >> 1); }
   // `text` is a literal with the words of durable::statement(), and {insert} ... {unless_known}.
-  // For drom_lease it can have {expired}, and {expires} for the time $2 ms from now.
+  // For drom_lease it can have {expired}.
   sql::Command command(const char* text, List params);
   async<Result<sql::Rows>> query(sql::Command command, UnitOfWork* unit = nullptr);
   async<Result<std::vector<sql::Rows>>> run(std::vector<sql::Command> commands, UnitOfWork* unit);

@@ -187,6 +187,8 @@ class SqlWriters {
       }
     }
     run(store.show("1"));
+    run(store.summary(filter));
+    run(store.record("1"));
     for (const work::Action& action : store.info().actions) {
       db_.values[phase_column] = to_string(action.phases.back());
       work::Order order{.action = action.name, .ids = {"1"}, .actor = "me"};
@@ -245,10 +247,6 @@ class SqlWriters {
     for (const outbox::Finding& finding : findings)
       if (finding.advice.ends_with(';') && std::isupper(finding.advice[0]) != 0)
         write(finding.advice);
-    for (const char* const state : {"", "due", "retrying", "scheduled", "done"})
-      run(list(db_, shape, {.ids = {}, .key = "", .type = "", .state = state, .older_than = {}},
-               1));
-    run(show(db_, shape, {{1}, "k", "t", "", kSecond, "e", kSecond}));
     run(given_up(db_, shape));
     run(revive_dead(db_, clock(), shape));
     run(purge_sent(db_, clock(), shape, kSecond));
@@ -319,9 +317,6 @@ class SqlWriters {
     record.definition = trip;
     record.state.status = saga::Status::completed;
     run(store.save(record, nullptr));
-    run(saga::count(store));
-    run(saga::list(store, {}));
-    run(saga::list(store, {"n", "s", "s", "e", "i", "k", "p", kSecond, kSecond}));
     UnitOfWork unit;
     run(saga::is_round_taken(store, {}, {trip.get(), "good"},
                              {"", "", "good", "", false, false, nullptr, 0}, unit));
@@ -414,13 +409,6 @@ class SqlWriters {
     changes.members.resize(1);
     changes.discarded.resize(1);
     run(update->commit(changes));
-    for (const bool timers : {false, true}) {
-      const durable::Selection selection{timers,  "n",    "k", "s", "t", timers ? "1" : "",
-                                         kSecond, kSecond};
-      run(durable::summarize(db_, selection));
-      run(durable::messages(db_, selection));
-    }
-    run(durable::list(db_, {}));
     db_.values = {{"message", stored_message()}, {"correlation", "k"}};
     durable::add_store(engine_.context(), db_, "seda:q");
     durable::add_store(engine_.context(), db_, std::string(durable::kLetterPrefix) + "failed");

@@ -146,9 +146,11 @@ Result<Answer> Client::ask(const admin::ApiRequest& request) {
         ErrorKind::rejected,
         title + " answered " + std::to_string(reply->status) + ", not as the admin API does",
         "--url must name the management port of a drom that has this command");
-  return Error(ErrorKind::rejected, problem["message"].text(),
-               reply->status == 401 ? "set DROM_MANAGEMENT_TOKEN to the token of that process"
-                                    : problem["hint"].text());
+  Error error(ErrorKind::rejected, problem["message"].text(),
+              reply->status == 401 ? "set DROM_MANAGEMENT_TOKEN to the token of that process"
+                                   : problem["hint"].text());
+  if (reply->status == 404) error.reason = ErrorReason::missing;
+  return error;
 }
 
 Clients connect_all(const Where& where, int& exit_code) {

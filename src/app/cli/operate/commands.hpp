@@ -61,7 +61,13 @@ int show_health(const Where& where, bool ready);
 int show_status(Client& client, const Options& options);
 int show_trace(Client& client, const Options& options);
 
-int show_counts(Client& client, const Options& options);
+// `status`, `list` and `show` of `drom outbox`, `saga`, `groups` and `timers`.
+int show_summary(Client& client, const Options& options);
+int list_rows(Client& client, const Options& options);
+int show_rows(Client& client, const Options& options);
+// Names the subscribers that have rows which `drom outbox purge` has left.
+int hint_unpurged(Client& client, const Options& options);
+
 // Calls `once`; with --watch again and again, until it fails.
 int watch(Engine& engine, const Options& options, const std::function<int()>& once);
 int show_top(Client& client, const Options& options);

@@ -43,6 +43,11 @@ bool has_step(const std::string& steps, const std::string& wanted) {
 
 }  // namespace
 
+std::string noun_of(Scope scope) {
+  if (scope == Scope::outbox) return "row";
+  return scope == Scope::sagas ? "saga" : scope == Scope::groups ? "group" : "timer";
+}
+
 Result<void> check_meaning(const std::string& name, bool by_id, const std::vector<Answer>& items) {
   const auto all_have = [&](const char* field) {
     return std::ranges::all_of(
@@ -89,6 +94,17 @@ DeadItems DeadItems::within(const Answer& store, const std::string& phase) const
   DeadItems out = *this;
   out.selected_ = {store};
   if (!phase.empty() && !filter_.find("phase")) out.filter_.set("phase", phase);
+  return out;
+}
+
+std::vector<std::pair<std::string, Answer>> DeadItems::subscribers() const {
+  std::vector<std::pair<std::string, Answer>> out;
+  if (options_.scope != Scope::outbox || options_.name.empty()) return out;
+  const Answer& outbox = selected_.front();
+  for (const Answer& store : stores_["stores"].items())
+    for (const Answer& target : outbox["targets"].items())
+      if (store["name"].text() == outbox["name"].text() + "." + target.text())
+        out.emplace_back(target.text(), store);
   return out;
 }
 

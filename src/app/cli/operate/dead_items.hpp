@@ -28,6 +28,9 @@ class DeadItems {
 
   // Why no item is selected.
   std::string why_none() const;
+  const Object& filter() const { return filter_; }
+  // The names and stores of the subscribers, if the options name one outbox.
+  std::vector<std::pair<std::string, Answer>> subscribers() const;
   const Answer& stores() const { return stores_; }
   const std::vector<Answer>& selected() const { return selected_; }
   // The same selection in another store, and with a `phase` only in that.
@@ -49,6 +52,8 @@ class DeadItems {
   bool complete_ = true;
 };
 
+// "row", "saga", "group" or "timer".
+std::string noun_of(Scope scope);
 // An error if `name` is the id or key of several items that have nothing else in common.
 Result<void> check_meaning(const std::string& name, bool by_id, const std::vector<Answer>& items);
 

@@ -104,7 +104,7 @@ int change_dead(Client& client, const Options& options, Change change) {
 int list_dead(Client& client, const Options& options) {
   Result<DeadItems> dead = DeadItems::open(client, options);
   if (!dead) return fail(dead.error());
-  if (options.scope == Scope::dead && !dead->has_names() && !dead->has_filter() && !options.all)
+  if (!dead->has_names() && !dead->has_filter() && !options.all)
     return list_groups(client, options, *dead);
   const auto limit = static_cast<size_t>(options.limit);
   Result<std::vector<Answer>> items =
@@ -147,22 +147,6 @@ int show_dead(Client& client, const Options& options) {
     print_detail(*detail, dead->stores()["now"].number());
   }
   return kOk;
-}
-
-int show_counts(Client& client, const Options& options) {
-  return watch(client.engine(), options, [&] {
-    const Result<DeadItems> items = DeadItems::open(client, options);
-    if (!items) return fail(items.error());
-    List stores;
-    for (const Answer& store : items->selected()) stores.push_back(store.value());
-    Object shown = items->stores().fields();
-    shown.set("stores", std::move(stores));
-    if (options.json)
-      print_json(std::move(shown));
-    else
-      print_stores(Answer(std::move(shown)));
-    return items->complete() ? kOk : kFailed;
-  });
 }
 
 int retry_dead(Client& client, const Options& options) {

@@ -47,10 +47,7 @@ class Repair {
   static constexpr const char* kUnknownEvent = "unknown event";
 
   bool is(Scope scope) const { return options_.scope == scope; }
-  std::string noun() const {
-    if (is(Scope::outbox)) return "row";
-    return is(Scope::sagas) ? "saga" : is(Scope::groups) ? "group" : "timer";
-  }
+  std::string noun() const { return noun_of(options_.scope); }
   std::string rule(const Answer& store) const {
     std::vector<std::string> phases = phases_of(store, change_.action);
     if (is(Scope::sagas) && change_.action == "retry")
@@ -211,13 +208,11 @@ class Repair {
 
   // Subscribers keep their rows in tables of their own. An error only costs the hint.
   void point_to_subscribers(bool is_of_use) {
-    if (!is_of_use || !is(Scope::outbox) || options_.name.empty()) return;
-    const Answer& outbox = items_.selected().front();
-    for (const Answer& store : items_.stores()["stores"].items())
-      for (const Answer& target : outbox["targets"].items())
-        if (store["name"].text() == outbox["name"].text() + "." + target.text() && has_some(store))
-          note("hint: --subscriber " + target.text() +
-               " has such rows, which were not changed; repeat the command with it");
+    if (!is_of_use) return;
+    for (const auto& [name, store] : items_.subscribers())
+      if (has_some(store))
+        note("hint: --subscriber " + name +
+             " has such rows, which were not changed; repeat the command with it");
   }
   bool has_some(const Answer& store) {
     const auto applies = [&](const Result<Answers>& found) {

@@ -1,4 +1,4 @@
-"""Sagas with loops in real processes on each database, and beside earlier releases. Argument: the program `drom`."""
+"""Sagas with loops in real processes on each database, and beside the previous release. Argument: the program `drom`."""
 import json
 import pathlib
 import re
@@ -107,7 +107,7 @@ class Sqlite(unittest.TestCase):
         change = "- from: {uri:", more + "- from: {uri:"
         self.db.rows("CREATE TABLE line (item varchar(9))")
         new = self.node(cart, change=change)
-        old = self.node(cart, released_program("0.4.0", self.enterContext(data_folder())), change=change)
+        old = self.node(cart, released_program("0.5.0", self.enterContext(data_folder())), change=change)
         items = [f"i{number}" for number in range(60, 0, -1)]
         # All signals are stored before their saga starts, and so wait together.
         for number, (bursts, ends, runs) in enumerate([(new, new, old), (new, old, new), (old, new, new)], 1):
@@ -121,14 +121,12 @@ class Sqlite(unittest.TestCase):
     def test_a_compensation_waits_for_its_reply_through_a_kill(self):
         step = ("sagaStep: {name: hold, action: URL/hold, compensation: URL/free, compensationReply: tick, compensationRefusal: nay}"
                 "\n            - sagaWait: {name: never}")
-        old = self.node(WAIT, released_program("0.4.0", self.enterContext(data_folder())))
         node = self.node(step)
         self.post(node, "/start")
         self.assertEqual((self.post(node, "/tick"), self.post(node, "/undo")), ("late", "compensating"))
         node.kill()
         self.assertIn("Waits for the reply to the compensation of step 'hold' in saga plan", self.drom("trace", "1"))
         node = self.node(step)
-        until(lambda: "are left to other processes" in old.log(), "the old process says so")
         self.drom("saga", "signal", "plan/1", "nay")
         until(lambda: self.db.count("drom_saga WHERE status = 'compensation_failed'"), "the refusal")
         self.drom("saga", "retry", "plan/1")
@@ -146,22 +144,6 @@ class Sqlite(unittest.TestCase):
         shown = self.drom("trace", "1")
         self.assertEqual(re.findall(r"sagaStep, round (\d+) \(charge", shown), [str(number) for number in range(1, 26)])
         self.assertNotIn("cancel:", shown)
-
-    def test_the_last_release_leaves_it_to_others(self):
-        release = released_program("0.3.0", self.enterContext(data_folder()))
-        old = self.node(WAIT, release)
-        new = self.node(LOOP)
-        self.post(new, "/start")
-        old.kill()
-        old = self.node(WAIT, release)
-        until(lambda: "are left to other processes" in old.log(), "the old process says so")
-        self.post(old, "/tick", "a")
-        until(lambda: "charge/1/do" in self.keys, "the new process finds the signal")
-        new.kill()
-        self.assertEqual(self.post(old, "/undo"), "compensating")
-        self.node(LOOP)
-        until(lambda: self.db.count("drom_saga WHERE status = 'compensated'"), "the end")
-        self.assertEqual(list(dict.fromkeys(self.keys)), ["open/do", "charge/0/do", "charge/1/do", "charge/1/undo", "open/undo"])
 
 
 class Postgres(Sqlite):

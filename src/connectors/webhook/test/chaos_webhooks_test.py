@@ -197,7 +197,7 @@ def run(options, kind, release=None):
         for node in nodes:
             node.kill()
         found = campaign.finish(rig.start(*stalls.OPTIONS, lease="3s"))
-    print(f"{kind}{' beside 0.3.0' * bool(release)}, seed {options.seed}: "
+    print(f"{kind}{' beside 0.5.0' * bool(release)}, seed {options.seed}: "
           f"{options.kills + NODES} kills in {time.monotonic() - began:.0f} s, "
           f"{sum(map(len, campaign.got.values()))} deliveries in {campaign.arrivals()} requests; violations: {found or 0}", flush=True)
     return not found
@@ -215,7 +215,7 @@ def main():
     runs = [(kind,) for kind in options.store or filter(available, SERVERS)]
     with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor() as pool:  # each waits for leases much of its time
         try:
-            runs += [("postgres", released_program("0.3.0", folder))] * (("postgres",) in runs)
+            runs += [("postgres", released_program("0.5.0", folder))] * (("postgres",) in runs)
         except unittest.SkipTest as reason:
             print(f"skipped: {reason}")
         return 0 if all(list(pool.map(lambda arguments: run(options, *arguments), runs))) else 1

@@ -20,7 +20,10 @@ std::pair<std::string, std::string> cut_at_colon(const std::string& text) {
 
 void name_item(const Tenant& tenant, work::Item& item) {
   item.id = tenant.place + ":" + item.id;
-  if (!item.wait.item.empty()) item.wait.item = tenant.place + ":" + item.wait.item;
+  item.columns.set("id", item.id);
+  if (item.wait.item.empty()) return;
+  item.wait.item = tenant.place + ":" + item.wait.item;
+  item.columns.set("waits_for", item.wait.item);
 }
 
 class TenantWork final : public work::StoredWork {
@@ -97,6 +100,14 @@ class TenantWork final : public work::StoredWork {
     name_item(**tenant, out->item);
     out->more.set("tenant", (*tenant)->name);
     co_return out;
+  }
+
+  async<Result<Value>> record(std::string id) override {
+    const auto [place, row] = cut_at_colon(id);
+    const Result<TenantPtr> tenant = co_await find(place);
+    if (!tenant) co_return tenant.error();
+    OutboxWork table = work_of(**tenant);
+    co_return co_await table.record(row);
   }
 
   async<Result<work::Changed>> act(work::Order order) override {
