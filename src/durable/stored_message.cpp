@@ -109,7 +109,7 @@ bool write_members(const Exchange& exchange, Properties& properties) {
   const auto group = grouped_bodies(exchange);
   if (!group) return true;
   List out{group->keys, group->form == GroupedMessages::Form::records, group->headers_differ,
-           group->lacks_tombstones};
+           false};
   for (size_t i = 0; i <= group->headers.size(); ++i) {
     std::string bytes;
     if (!write(bytes, {{}, i == 0 ? group->replaced : group->headers[i - 1]}, {}, {}, {}))
@@ -133,8 +133,7 @@ void read_members(Exchange& exchange) {
   GroupedMessages out{.list = exchange.message.body,
                       .keys = (*facts)[0],
                       .form = (*facts)[1] == Value(true) ? records : bodies,
-                      .headers_differ = (*facts)[2] == Value(true),
-                      .lacks_tombstones = (*facts)[3] == Value(true)};
+                      .headers_differ = (*facts)[2] == Value(true)};
   for (size_t i = kMemberFacts; i < facts->size(); ++i) {
     Exchange carrier;
     if (Value key; !read((*facts)[i].raw(), carrier, key)) return;

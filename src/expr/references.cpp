@@ -35,15 +35,10 @@ Operand read_plain_name(Frame& frame, NamedPlace place, std::string_view name) {
   for (const Headers::Entry& other : headers)
     if (other.origin == HeaderOrigin::route && iequals(other.first, entry.first))
       latest = &other.second;
-  if (entry.origin == HeaderOrigin::route && latest != &entry.second && *latest != entry.second)
-    return frame.guessed(Guess::dropped_property,
-                         "a header has several values, and the oldest is read",
-                         "set keepEnvelope=true on the source, which reads the latest");
-  if (!entry.second.is_list() || !is_key_header(entry.first) || !headers.find(kPartKeyHeader))
-    return {};
-  return frame.guessed(Guess::dropped_property,
-                       "a part of a batch reads the list of all keys, and not its own key",
-                       "set keepEnvelope=true on the source");
+  if (*latest == entry.second) return {};
+  return frame.guessed(
+      Guess::dropped_property, "a header has several values, and the oldest is read",
+      "let the sender write it once; a Kafka source with keepEnvelope reads the latest");
 }
 
 // The source of a record adds at least three headers, so small messages need no search.
@@ -56,8 +51,8 @@ Result<Operand> single_value(Frame& frame, Operand found) {
   const Headers& headers = frame.exchange.message.headers;
   const auto entry = std::ranges::find(headers, &found.get(),
                                        [](const Headers::Entry& one) { return &one.second; });
-  if (entry != headers.end() && (found->is_list() || (entry->origin == HeaderOrigin::route &&
-                                                      is_repeated_later(headers, *entry))))
+  if (entry != headers.end() && entry->origin == HeaderOrigin::route &&
+      is_repeated_later(headers, *entry))
     if (Result<void> meant = report_several(frame, *entry); !meant) return meant.error();
   return found;
 }

@@ -133,14 +133,12 @@ Result<void> check_members(const Exchange& exchange, const Target& target, const
                    "the list of a batch or group was changed, so a record can "
                    "leave with the key and headers of another",
                    "split ${body} first, and change each part");
-  const bool items = target.items != Target::Items::no && grouped->headers_differ &&
-                     grouped->is_list_of(exchange.message.body) &&
-                     (grouped->form == bodies || target.items != Target::Items::with_their_own);
-  if (grouped->form != part && !items) return {};
-  return guessed(
-      scope, Guess::dropped_property,
-      "a record of a batch or group leaves without its own headers and properties",
-      "set keepEnvelope=true on the source or the aggregate that makes the list, and send its items in a `split`");
+  if (target.items != Target::Items::with_one_envelope || !grouped->headers_differ ||
+      !grouped->is_list_of(body))
+    return {};
+  return guessed(scope, Guess::dropped_property,
+                 "a record of a batch or group leaves without its own headers and properties",
+                 "send its items in a `split`");
 }
 
 }  // namespace

@@ -97,12 +97,9 @@ void prepare_parts(Exchange& model, bool whole) {
   const auto grouped = attached<GroupedMessages>(model);
   if (!grouped || (grouped->form != bodies && grouped->form != records)) return;
   detach<GroupedMessages>(model);
-  if (whole ? grouped->headers_differ && grouped->form == bodies
-            : grouped->headers_differ || grouped->keys_differ())
-    attach(
-        model,
-        std::make_shared<GroupedMessages>(GroupedMessages{
-            .list = {}, .form = whole ? part : stray, .headers_differ = grouped->headers_differ}));
+  if (!whole && (grouped->headers_differ || grouped->keys_differ()))
+    attach(model, std::make_shared<GroupedMessages>(GroupedMessages{
+                      .list = {}, .form = stray, .headers_differ = grouped->headers_differ}));
 }
 
 }  // namespace drom

@@ -12,8 +12,7 @@ struct GroupedMessages {
     wrapped,  // an item is an object with a body and headers
     bodies,   // an item is a body, and `headers` has at most its key
     records,  // an item is a body, and `headers` has all of its own
-    part,     // of one of these lists, with the key and headers that the list knows of it
-    stray,    // of a list that a step has made from them, so it can have those of another
+    stray,    // a part of a list that a step has made from them, so it can have those of another
   };
 
   Value list;                             // shares its items with the body of the group
@@ -24,7 +23,6 @@ struct GroupedMessages {
   // The headers of the list itself that `headers` replace, unless a step has changed them.
   Headers replaced = {};
   bool headers_differ = false;  // the list's own headers do not stand for each item
-  bool lacks_tombstones = false;
 
   bool is_list_of(const Value& body) const {
     return (form == Form::bodies || form == Form::records) && body.as_list() == list.as_list();

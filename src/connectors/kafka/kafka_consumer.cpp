@@ -276,8 +276,7 @@ class KafkaConsumer final : public Consumer,
     message.body = members->list = std::move(bodies);
     if (keeps) members->replaced = message.headers;
     Exchange exchange(std::move(message));
-    if (keeps || keyed || members->headers_differ)
-      attach_lasting(exchange, typeid(GroupedMessages), members);
+    if (keeps || keyed) attach_lasting(exchange, typeid(GroupedMessages), members);
     exchange.delivery = kBatchBit | ++last_batch_;
     exchange.redelivered = std::ranges::any_of(taken, [this](const PartitionWindow::Taken& one) {
       return subscription_.may_have_run(one.partition, record_of(one));

@@ -227,10 +227,6 @@ class Split final : public AsyncProcessor {
   Result<void> check_guesses(const Value& value, const Exchange& exchange,
                              const EvalScope& eval) const {
     const Value& body = exchange.message.body;
-    if (const auto members = members_of(exchange); members && members->lacks_tombstones)
-      return guessed(eval, Guess::dropped_property,
-                     "the group has left out a tombstone, so no part runs for it",
-                     "set keepEnvelope=true on the aggregate");
     if (options_.of_name && !knows_name_)
       knows_name_ = !value.is_null() || options_.declared->names.contains(options_.name) ||
                     has_field(body, options_.name);

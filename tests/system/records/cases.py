@@ -76,13 +76,6 @@ class Cases(BrokerCase):
             self.assertEqual(drom.until(kafka.read, "the record")[0][1].headers, TWICE.headers)
             drom.stop()
 
-    def test_a_part_without_its_envelope_that_reads_the_keys_of_its_batch_gets_a_warning(self):
-        kafka = Kafka(self)
-        got, log = self.passed(kafka, STOCK, 3, split(body("${header.kafka.key}"), {"marshal": {"json": {}}}, {"to": kafka.target}),
-                               options=BATCH + LOSE)
-        self.assertEqual([(one.key, json.loads(one.body)) for one in got], [(one.key, ["tea", "milk", "rum"]) for one in STOCK])
-        self.assertRegex(log, "E0827.*list of all keys")
-
     def test_a_part_reads_its_own_key(self):
         kafka = Kafka(self)
         got, log = self.passed(kafka, STOCK, 3, split(body("${header.kafka.key}"), {"to": kafka.target}), options=BATCH)

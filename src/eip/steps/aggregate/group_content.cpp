@@ -33,15 +33,11 @@ void keep_first_members(GroupedMessages& group, size_t count) {
 
 }  // namespace
 
-void GroupContent::note_member(const MergeRule& rule, const Exchange& part) {
+void GroupContent::note_member(const Exchange& part) {
   keep_first_members(*members_, length_before_);  // drops an undone part
-  const bool reports = rule.keeps_envelopes;
-  if (members_->form == GroupedMessages::Form::bodies && part.message.body.is_null()) {
-    members_->lacks_tombstones |= reports && !part.key.empty();
-    return;
-  }
+  if (members_->form == GroupedMessages::Form::bodies && part.message.body.is_null()) return;
   add_member(*members_, part);
-  if (reports && !members_->headers_differ && members_->form != GroupedMessages::Form::wrapped)
+  if (!members_->headers_differ && members_->form == GroupedMessages::Form::records)
     members_->headers_differ = !envelope::is_alike(merged_->message.headers, part.message.headers);
 }
 
@@ -60,7 +56,7 @@ Result<void> GroupContent::add(const MergeRule& rule, const Exchange& part, size
     }
     Value& all = *merged_->properties.find(kCollected);
     length_before_ = all.is_list() ? all.as_list()->size() : all.raw().size();
-    if (members_) note_member(rule, part);
+    if (members_) note_member(part);
     if (!members_ || members_->form != GroupedMessages::Form::records)
       return rule.collector->add(all, part);
     all.list().push_back(part.message.body);  // also a tombstone

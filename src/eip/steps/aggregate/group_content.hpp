@@ -26,7 +26,7 @@ class GroupContent {
     Batch parts;
   };
 
-  void note_member(const MergeRule& rule, const Exchange& part);
+  void note_member(const Exchange& part);
 
   GroupId id_;
   std::optional<Exchange> merged_;
