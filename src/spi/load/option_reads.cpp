@@ -55,7 +55,7 @@ Reads text_reads(std::string_view text, const Location& where, BuildContext& con
   Reads out;
   add_shared_names(text, out);
   // The functions after such a block can call those that it defines.
-  const bool is_whole = trimmed(text).starts_with("$init{");
+  const bool is_whole = expr::Piece{text}.trimmed().text.starts_with("$init{");
   for (size_t at = 0; (at = text.find('$', at)) != kNone; ++at) {
     if (!is_whole && expr::function_start(text, at) == 0) continue;
     const size_t end = is_whole ? text.size() : expr::function_end(text, at);
