@@ -50,7 +50,7 @@ TEST(ProgramProof, PassesAHandlerBehindAnInbox) {
   EXPECT_TRUE(proof.ok() && says(proof, " kills")) << proof.report;
 }
 
-TEST(ProgramProof, WarnsIfNoEventEndsAndFailsWithTheLaterDefaults) {
+TEST(ProgramProof, FailsIfNoEventEnds) {
   for (const std::string kind : {"dies", "passes by", "is handled"}) {
     const auto setup = [&kind](App& app) {
       app.routes().bean("db", "drom.sqlite", {{"file", "db"}});
@@ -61,12 +61,10 @@ TEST(ProgramProof, WarnsIfNoEventEndsAndFailsWithTheLaterDefaults) {
       relay.handle("inbox",
                    [&kind](const Paid&) { return kind == "dies" ? declined() : Result<void>(); });
     };
-    for (const std::string level : {"0.4", "0.5"}) {
-      const ProofResult proof = prove_routes(
-          setup, {"--route", "a", "--body", "1", "--only", "none", "-Ddrom.defaults=" + level});
-      EXPECT_EQ(says(proof, "no event reaches its end"), kind != "is handled") << proof.report;
-      EXPECT_EQ(says(proof, "????"), kind != "is handled" && level == "0.5") << proof.report;
-    }
+    const ProofResult proof =
+        prove_routes(setup, {"--route", "a", "--body", "1", "--only", "none"});
+    EXPECT_EQ(says(proof, "no event reaches its end"), kind != "is handled") << proof.report;
+    EXPECT_EQ(says(proof, "????"), kind != "is handled") << proof.report;
   }
 }
 

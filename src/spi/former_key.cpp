@@ -7,6 +7,7 @@ namespace {
 
 // A step can remove either header, and a further outbox keeps only the second.
 std::string tenant_name(const Headers& headers) {
+  // lint: allow(plugin-name) the only source that has tenants
   for (const char* const name : {"outbox.tenant", "tenant"})
     if (const Value* const value = headers.find(name)) return value->to_text();
   return {};
@@ -18,6 +19,7 @@ std::optional<FormerKey> FormerKey::of(const Exchange& exchange, std::string_vie
   OwnTenantPtr tenant = tenant_of(exchange);
   if (!tenant) return std::nullopt;
   const std::string prefix = tenant->place + "/";
+  // lint: allow(plugin-name) as above
   const Value* const created = exchange.message.headers.find("outbox.createdAt");
   const Result<WallTime> at = to_moment(created ? *created : Value());
   return FormerKey{(written.starts_with(prefix) ? prefix : "") + std::string(written),

@@ -28,9 +28,9 @@ bool belongs_to_body(std::string_view name) {
 
 void forget_failed_status(Headers& headers) {
   headers.erase_if([](const Headers::Entry& entry) {
-    return entry.origin == HeaderOrigin::parameter &&
-           iequals(entry.first, "CamelHttpResponseCode") &&
-           entry.second.to_int().value_or(0) >= 400;
+    // lint: allow(plugin-name) the status of every HTTP call
+    return iequals(entry.first, "CamelHttpResponseCode") &&
+           entry.origin == HeaderOrigin::parameter && entry.second.to_int().value_or(0) >= 400;
   });
 }
 

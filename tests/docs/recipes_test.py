@@ -1,4 +1,4 @@
-"""Each recipe has the common form, passes its proof in strict mode, and is found by `drom doc`. docs_test.py runs their tests.
+"""Each recipe has the common form, passes its proof, and is found by `drom doc`. docs_test.py runs their tests.
 
 Argument: the program `drom`."""
 import os

@@ -83,7 +83,6 @@ class Plans(unittest.TestCase):
 
 class Transactions(unittest.TestCase):
     """PostgreSQL tells which rows have shared one."""
-    EXTENDED = ("-Ddrom.extendedBatches=true",)
     STORE = 'transacted: { batch: 500, steps: [to: "sql:INSERT INTO items (id) VALUES (:#id)"] }'
     POLL = """
 - from:
@@ -121,13 +120,11 @@ class Transactions(unittest.TestCase):
       - validate: {{ simple: "${{body[id]}} != 30" }}
 """
         expected = [*range(1, 9), *range(10, 31), -30, *range(31, 60), -60, *range(61, 101)]
-        for options, transactions in (self.EXTENDED, range(5, 20)), ((), [len(expected)]):
-            with self.subTest(options):
-                ids, count = self.poll(routes, options)
-                self.assertEqual(ids, expected)
-                self.assertIn(count, transactions)
-                logged = re.findall(r"stored (\d+)$", self.db.log(), re.MULTILINE)
-                self.assertEqual(logged, [str(n) for n in range(1, 101) if n not in (30, 60)])
+        ids, count = self.poll(routes)
+        self.assertEqual(ids, expected)
+        self.assertIn(count, range(5, 20))
+        logged = re.findall(r"stored (\d+)$", self.db.log(), re.MULTILINE)
+        self.assertEqual(logged, [str(n) for n in range(1, 101) if n not in (30, 60)])
 
     def test_the_parts_of_a_split_in_a_saga_reach_the_dead_letter_channel_in_their_order(self):
         split = 'split: { simple: "${body}", steps: [to: "direct:store"] }'
@@ -137,7 +134,7 @@ class Transactions(unittest.TestCase):
 - from: {{ uri: "direct:store", steps: [{self.STORE}, validate: {{ simple: "${{body[id]}} != 62" }}] }}
 """
         self.prepare(routes)
-        Node(self.db, self.EXTENDED)
+        Node(self.db)
         until_equal(lambda: self.db.count("work WHERE done = 1"), 1)
         rows = self.db.sql("SELECT id, tx FROM items ORDER BY seq")
         self.assertEqual([int(row[0]) for row in rows], [55, 56, 57, 58, 59, -60, 61, 62, -62, 63, 64, 65])
@@ -165,20 +162,19 @@ class Transactions(unittest.TestCase):
         self.assertEqual(self.poll(self.POLL % (insert % "done = 1")), ([101], 1))
         self.assertEqual(self.poll(self.POLL % (insert % "id = 0")), (list(range(101, 201)), 1))
 
-    def test_two_blocks_get_a_warning_each(self):
-        self.poll(self.POLL % f"{self.STORE}, {self.STORE}")
-        self.assertEqual(re.findall(r"warning\[(.*?)\].*`batch` has no effect", self.db.log()), ["E0821", "E0821"])
+    def test_two_blocks_are_both_refused(self):
+        self.prepare(self.POLL % f"{self.STORE}, {self.STORE}")
+        said = drom(self.db.folder, "validate", "routes.yaml").stderr
+        self.assertEqual(re.findall(r"error\[(.*?)\].*`batch` has no effect", said), ["E0821", "E0821"])
 
     def test_small_files_fill_a_batch(self):
-        for options, transactions in (self.EXTENDED, 1), ((), 4):
-            with self.subTest(options):
-                self.prepare(f'\n- from: {{ uri: "file:{{{{in}}}}?initialDelay=0", steps: [unmarshal: {{ json: {{}} }}, {self.STORE}] }}')
-                (folder := self.db.folder / "in").mkdir()
-                for number in range(50):
-                    (folder / f"{number}.json").write_text(json.dumps({"id": number}))
-                Node(self.db, options, **{"in": folder})
-                until_equal(lambda: self.db.count("items"), 50)
-                self.assertEqual(self.db.sql("SELECT count(DISTINCT tx) FROM items"), [[str(transactions)]])
+        self.prepare(f'\n- from: {{ uri: "file:{{{{in}}}}?initialDelay=0", steps: [unmarshal: {{ json: {{}} }}, {self.STORE}] }}')
+        (folder := self.db.folder / "in").mkdir()
+        for number in range(50):
+            (folder / f"{number}.json").write_text(json.dumps({"id": number}))
+        Node(self.db, **{"in": folder})
+        until_equal(lambda: self.db.count("items"), 50)
+        self.assertEqual(self.db.sql("SELECT count(DISTINCT tx) FROM items"), [["1"]])
 
 
 class Proofs(unittest.TestCase):

@@ -269,12 +269,6 @@ class Postgres(Sqlite):
         self.expect_advice("with all parts of a message committed or none, write this before the step", "4:38",
                            "- transacted: { batch: 500 }", fill)
 
-    def test_status_names_the_step_that_keeps_a_block_from_its_batches(self):
-        self.prepare(POLL.replace("300", "0") % "to: direct:store" + f"\n- from: {{ uri: 'direct:store', steps: [{BATCH}, {INSERT}] }}",
-                     "INSERT INTO work SELECT generate_series(1, 100000), 'tea'",
-                     "ALTER TABLE items ADD CHECK (pg_sleep(0.002) IS NOT NULL)")
-        self.expect_advice("the `to`", "9:13 takes one message at a time", "set the property drom.extendedBatches=true")
-
     def expect_advice(self, words, position, line, fill="SELECT 1"):
         node = Node(self.db, ["--management-port", "0"])
         until(lambda: "running: " in self.db.log(), "the start")

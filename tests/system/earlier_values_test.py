@@ -7,7 +7,6 @@ from http_mock import HttpMock
 
 JSON = "application/json"
 TEXT = {"Content-Type": "text/plain; charset=iso-8859-1"}
-STRICT = ["-Ddrom.strict=0.4"]
 DOCUMENT = {"setBody": {"json": [{"a": "é"}]}}
 CSV = {"marshal": {"csv": {}}}
 
@@ -52,7 +51,7 @@ class EarlierValues(PeerCase):
         self.db = {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": str(self.folder / "db")}}]}
 
     def start_all(self, routes, *others):
-        self.start(self.db, *(served(path, *steps) for path, steps in routes.items()), *others, arguments=STRICT)
+        self.start(self.db, *(served(path, *steps) for path, steps in routes.items()), *others)
 
     def judge(self, code, guessing, quiet):
         """Each route of `guessing` fails with this code, before the chat gets anything."""

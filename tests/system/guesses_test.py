@@ -1,4 +1,4 @@
-"""Guesses as a user meets them: in the log, the metrics and the commands, with and without drom.strict. Argument: the program `drom`."""
+"""Guesses as a user meets them: in the log, the metrics and the commands. Argument: the program `drom`."""
 import json
 import os
 import re
@@ -14,7 +14,6 @@ from service import Service, data_folder, free_port
 
 PROGRAM = ""
 PAGES = "- beans: [{ name: pages, type: drom.paging, properties: { by: link } }]\n"
-STRICT = ("-D", "drom.strict=0.4")
 ROUTES = """\
 - route:
     id: charge
@@ -36,6 +35,7 @@ ROUTES = """\
         - toD: http://127.0.0.1:{{users:9}}/users/${body[id]}?httpMethod=DELETE
 """
 DATABASE = '- beans: [{ name: db, type: drom.sqlite, properties: { file: "{{test.dir:.}}/t.db" } }]\n'
+CAUGHT = "doTry: { steps: [{ %s }], doCatch: [{ exception: data, steps: [log: caught] }] }"
 INBOX = "idempotentConsumer: { %s, idempotentRepository: seen, steps: [log: new] }"
 
 
@@ -59,12 +59,12 @@ class Guesses(unittest.TestCase):
         self.addCleanup(service.kill)
         return service
 
-    def write_steps(self, *steps, route=""):
-        """The first step is in line 6. The test sends one message twice."""
+    def write_steps(self, *steps, route="", caught=False):
+        """The first step is in line 6. The test sends one message twice, which goes on after an error that is `caught`."""
         (self.folder / "routes.yaml").write_text(
             DATABASE + "- beans: [{ name: seen, type: drom.memoryIdempotentRepository }]\n- route:\n"
             f"    {route or 'id: one'}\n    from: {{ uri: 'direct:in', steps: [\n"
-            + "".join(f"      {{ {step} }},\n" for step in steps)
+            + "".join(f"      {{ {CAUGHT % step if caught else step} }},\n" for step in steps)
             + "      ] }\n"
         )
         send = "do: [send: { to: 'direct:in', body: { v: 1 } }]"
@@ -79,7 +79,7 @@ class Guesses(unittest.TestCase):
 - from: { uri: "platform-http:/whole", steps: [split: { simple: "${body[team]}", delimiter: "false", steps: [log: "whole <${body}>"] }] }
 - from: { uri: "platform-http:/query", steps: [split: { simple: "${header.team}", steps: [log: "query <${body}>"] }] }
 """)
-        service = self.start(*STRICT)
+        service = self.start()
         for path in ("/whole", "/query?team=a,b", "/cut"):
             self.assertNotIn("E0826", service.log())
             for form in ("team=a,b&team=c", "team=Sales,+EMEA"):
@@ -87,10 +87,10 @@ class Guesses(unittest.TestCase):
         for words in ("E0826", "cut <Sales>", "whole <Sales, EMEA>", "whole <c>", "query <b>"):
             self.assertIn(words, service.log())
 
-    def test_a_guess_keeps_its_result_warns_once_and_is_counted_over_all_threads(self):
+    def test_a_guess_is_logged_once_and_is_counted_over_all_threads(self):
         service = self.start()
-        for total in ("$5077", "$5077", "$5077", "800"):
-            self.assertEqual(service.request("POST", "/charge", json.dumps({"total": total}))[2], b"charged")
+        for total, status in ("$5077", 400), ("$5077", 400), ("$5077", 400), ("800", 200):
+            self.assertEqual(service.request("POST", "/charge", json.dumps({"total": total}))[0], status)
         service.until_match("E0803")
         self.assertEqual(re.findall(r"warning +\[(\w+)\] (E08\d\d) routes.yaml:(\d+)", service.log()), [("charge", "E0803", "11")])
         with urllib.request.urlopen(f"http://127.0.0.1:{self.management}/metrics") as page:
@@ -99,7 +99,7 @@ class Guesses(unittest.TestCase):
             )
         status = self.drom("status")
         self.assertRegex(
-            status, r"(?s)nothing needs attention.*E0803 +routes.yaml:11:\d+ \(charge\), 3 times.*suppressWarnings: mixed-kinds"
+            status, r"(?s)nothing needs attention.*E0803 +routes.yaml:11:\d+ \(charge\), refused 3 times.*suppressWarnings: mixed-kinds"
         )
         self.assertNotIn("$5077", status + service.log())
         self.assertEqual(
@@ -107,26 +107,19 @@ class Guesses(unittest.TestCase):
             [("mixed-kinds", 3)],
         )
 
-    def test_a_strict_project_fails_the_message_before_the_send(self):
-        service = self.start(*STRICT)
+    def test_a_certain_guess_fails_the_message_before_the_send(self):
+        service = self.start()
         statuses = [service.request("POST", "/forget", body)[0] for body in ('{"userId": 8}', '{"id": ""}', '{"id": [1]}', '{"id": 7}')]
         self.assertEqual((statuses, self.paths), ([400, 400, 400, 200], ["/users/7"]))
         self.assertIn("refused 2 times: ${body[id]} has no value", self.drom("status"))
 
-    def test_a_level_covers_only_the_rules_of_its_release(self):
-        guess = ("--body", "$5", "--", "${body <= 1}")
-        self.assertRegex(self.drom("eval", *guess), r"^true\nwarning\[E0803\]")
-        self.assertIn("warning[E0803]", self.drom("eval", "-D", "drom.strict=0.3", *guess))
-        for level in ("0.4", "0.4.0", "0.10", "1.0"):
-            self.assertIn("error: E0803", self.drom("eval", "-D", f"drom.strict={level}", *guess, code=1))
-        self.assertIn("write drom.strict=0.5", self.drom("validate", "routes.yaml", "-D", "drom.strict=true", code=78))
-        self.assertIn("did you mean 'drom.strict'", self.drom("validate", "routes.yaml", "-D", "drom.stict=0.4"))
-
-    def test_tests_and_proofs_print_a_guess_and_follow_the_level_of_the_project(self):
+    def test_eval_tests_and_proofs_print_a_guess(self):
+        self.assertRegex(self.drom("eval", "--", "${header.n <= 1}"), r"^false\nwarning\[E0803\]")
+        self.assertIn("error: E0803", self.drom("eval", "--body", "$5", "--", "${body <= 1}", code=1))
+        self.write_steps("filter: { simple: '${body.wait} > 1', steps: [log: a] }")
+        self.assertEqual(self.found("test", "."), [("E0803", "6")])
+        self.assertEqual(self.found("prove", ".", "--filter", "a"), [("E0803", "6")])
         self.write_steps("delay: { simple: '${body.wait}' }")
-        self.assertEqual(self.found("test", "."), [("E0801", "6")])
-        self.assertEqual(self.found("prove", ".", "--filter", "a"), [("E0801", "6")])
-        (self.folder / "application.properties").write_text("drom.strict=0.4\n")
         self.assertIn("0 passed, 2 failed", self.drom("test", ".", code=1))
 
     def test_each_identifier_reports_what_is_missing(self):
@@ -136,20 +129,19 @@ class Guesses(unittest.TestCase):
                          # The same endpoint again, and what stays quiet.
                          "to: 'outbox:a?key=${body.id}'", "to: { uri: 'outbox:a?key=${body.id}', suppressWarnings: E0801 }",
                          "to: 'outbox:a?key=${body.id ?: null}'", "setHeader: { name: paid, simple: 'by ${body.id}' }",
-                         "setHeader: { name: id, simple: '${body.id}' }")
+                         "setHeader: { name: id, simple: '${body.id}' }", caught=True)
         self.assertEqual(self.found("test", "."), [("E0801", str(line)) for line in range(6, 15)])
 
-    def test_what_the_load_sees_is_a_warning_an_error_or_suppressed(self):
+    def test_what_the_load_sees_is_an_error_or_suppressed(self):
         steps = (INBOX % "simple: orderNumber", "to: 'outbox:a?key=body.id'", "setHeader: { name: big, simple: '${body.v} > 100' }",
                  "validate: { constant: 'no' }", "setBody: { simple: 'Dear ${header.name} ?: customer' }",
                  "setBody: { json: { a: ['${body.v} * 2'] } }", "loop: { simple: '${body.v} < 0', doWhile: true, steps: [log: a] }",
                  "to: 'sql:SELECT :#${body.v*2}'", "to: 'outbox:a?key=all'", "setBody: { simple: '${body.a} in ${body.b}' }")
         expected = [("E0815", "6"), ("E0815", "7"), ("E0818", "8"), ("E0814", "9"), ("E0818", "10"), ("E0818", "11"), ("E0818", "13")]
         self.write_steps(*steps)
-        self.assertEqual(self.found("validate", "routes.yaml"), expected)
-        self.assertEqual(self.found("validate", "routes.yaml", *STRICT, code=78), expected)
+        self.assertEqual(self.found("validate", "routes.yaml", code=78), expected)
         self.write_steps(*steps, route="suppressWarnings: constant-key, literal-text")
-        self.assertEqual(self.found("validate", "routes.yaml", *STRICT, code=78), [("E0814", "9")])
+        self.assertEqual(self.found("validate", "routes.yaml", code=78), [("E0814", "9")])
         self.write_steps("log: { message: a, suppressWarnings: mixed-kind }")
         self.assertIn("did you mean 'mixed-kinds'", self.drom("validate", "routes.yaml", code=78))
 
@@ -241,7 +233,7 @@ class Guesses(unittest.TestCase):
             ),
         ):
             with self.subTest(wrong):
-                self.write_steps(*given, wrong, cured)
+                self.write_steps(*given, wrong, cured, caught=True)
                 self.assertEqual(self.found("test", "."), [(code, str(6 + len(given)))])
 
     def test_a_secret_that_is_compared_is_reported(self):
@@ -251,8 +243,8 @@ class Guesses(unittest.TestCase):
         right = ("${secureEquals(${header.a}, '{{hook.token}}')}", "${header.tokenType} == '{{kind}}'", "${env:TOKEN} != null",
                  "${header.pageToken} == ${header.nextToken}")
         self.write_steps(*(f'validate: {{ simple: "{one}" }}' for one in wrong + right))
-        self.assertEqual(self.found("validate", "."), [("E0817", line) for line in "678"])
-        self.assertNotIn("hunter2", self.drom("validate", "."))
+        self.assertEqual(self.found("validate", ".", code=78), [("E0817", line) for line in "678"])
+        self.assertNotIn("hunter2", self.drom("validate", ".", code=78))
 
     def test_avro_reports_the_unit_or_zone_that_it_assumes(self):
         for logical, wrong, right in (("timestamp-millis", 1767225600, 1767225600000), ("timestamp-millis", 1767225600000000, 0),
@@ -264,8 +256,7 @@ class Guesses(unittest.TestCase):
                 self.write_steps(*(step for value in (wrong, right) for step in (f"setBody: {{ json: {json.dumps({'at': value})} }}",
                                                                                  f"marshal: {{ avro: {{ schema: '{schema}' }} }}")))
                 self.assertEqual(self.found("test", "."), [("E0805", "7")])
-        (self.folder / "application.properties").write_text("drom.strict=0.4\n")
-        self.assertIn("E0805: the time in the field 'at'", self.drom("test", ".", code=1))
+        self.assertIn("the time in the field 'at'", self.drom("test", "."))
 
     def test_a_header_that_is_appended_twice_is_reported(self):
         for option, expected in (("false", [("E0818", "6")]), ("true", [])):
@@ -279,28 +270,26 @@ class Guesses(unittest.TestCase):
         (self.folder / "routes.yaml").write_text(PAGES + "".join(
             f"- from: {{ uri: 'platform-http:/{path}', steps: [{call}, {step}] }}\n"
             for path, step in (("raw", "log: a"), ("file", "to: 'file:out'"), ("lines", "marshal: { jsonLines: {} }"))))
-        service = self.start(*STRICT)
-        self.assertEqual([service.request("GET", path)[0] for path in ("/raw", "/file", "/lines")], [500, 500, 200])
+        service = self.start()
+        self.assertEqual([service.request("GET", path)[0] for path in ("/raw", "/file", "/lines")], [200, 200, 200])
         self.assertEqual(re.findall(r"E0803 +routes.yaml:(\d+)", self.drom("status")), ["2", "3"])
-        self.assertEqual(list(self.folder.glob("out/*")), [])
 
-    def test_pages_can_become_a_dead_letter_in_a_strict_project(self):
+    def test_pages_can_become_a_dead_letter(self):
         api = self.enterContext(HttpMock(lambda request: request.reply(200, b"[1, 2]")))
         (self.folder / "routes.yaml").write_text(
             PAGES +
             "- errorHandler: { deadLetterChannel: { deadLetterUri: 'file:dead' } }\n"
-            f"- from: {{ uri: 'platform-http:/a', steps: [to: 'http://127.0.0.1:{api.server_port}/?paging=#pages', to: 'file:out'] }}\n")
-        service = self.start(*STRICT)
+            f"- from: {{ uri: 'platform-http:/a', steps: [to: 'http://127.0.0.1:{api.server_port}/?paging=#pages', throwException: {{ message: stop }}] }}\n")
+        service = self.start()
         service.request("GET", "/a")
         self.assertEqual([re.findall(r"\d", file.read_text()) for file in self.folder.glob("dead/*")], [["1", "2"]], service.log())
-        self.assertEqual(list(self.folder.glob("out/*")), [])
 
-    def test_a_strict_project_refuses_no_dead_letter_for_its_format(self):
+    def test_no_dead_letter_is_refused_for_its_format(self):
         (self.folder / "routes.yaml").write_text("".join(
             f"- route: {{ errorHandler: {{ deadLetterChannel: {{ deadLetterUri: '{uri}' }} }}, from: {{ uri: 'platform-http:/{path}',\n"
             "    steps: [unmarshal: { json: {} }, marshal: { csv: { header: a } }, throwException: { message: stop }] } }\n"
             for path, uri in (("web", "http://127.0.0.1:{{users}}/dead"), ("file", "file:.?fileName=dead.csv&fileExist=Append"))))
-        service = self.start(*STRICT)
+        service = self.start()
         for path, value in (("/web", "x"), ("/file", "y"), ("/file", "z")):
             service.request("POST", path, json.dumps({"a": value}), {"Content-Type": "application/json"})
         self.assertEqual((self.paths, (self.folder / "dead.csv").read_text().split()), (["/dead"], list("ayaz")), service.log())
@@ -311,7 +300,7 @@ class Guesses(unittest.TestCase):
                  f"toD: '{url}${{body}}'", f"enrich: {{ simple: '{url}1' }}")
         (self.folder / "routes.yaml").write_text(
             "".join(f"- from: {{ uri: 'platform-http:/{n}', steps: [{step}] }}\n" for n, step in enumerate(steps)))
-        service = self.start(*STRICT)
+        service = self.start()
         self.assertEqual([service.request("POST", f"/{n}", "7")[0] for n in range(4)], [200, 200, 400, 400])
 
     def test_a_named_saga_that_passes_a_reply_on_is_reported(self):
@@ -321,7 +310,7 @@ class Guesses(unittest.TestCase):
                 DATABASE + "- beans: [{ name: sagas, type: drom.sqlSagaService }]\n"
                 "- from: { uri: 'direct:a', steps: [saga: { name: s, correlation: { header: id }, steps: [\n"
                 f"    sagaStep: {{ name: a, action: 'http://a.invalid/' }}, sagaStep: {{ name: b, {second} }}] }}] }}\n")
-            self.assertEqual(self.found("validate", "routes.yaml"), expected)
+            self.assertEqual(self.found("validate", "routes.yaml", code=78 if expected else 0), expected)
 
     def test_a_template_and_its_use_can_suppress_a_guess(self):
         allow = "suppressWarnings: unclear-time, "
@@ -329,29 +318,14 @@ class Guesses(unittest.TestCase):
             (self.folder / "routes.yaml").write_text(
                 f"- routeTemplate: {{ {template}id: t, from: {{ uri: 'direct:a', steps: [log: '${{date:now:YYYY-MM-dd}}'] }} }}\n"
                 f"- templatedRoute: {{ {use}routeTemplateRef: t }}\n")
-            self.drom("validate", "routes.yaml", *STRICT, code=code)
+            self.drom("validate", "routes.yaml", code=code)
 
-    def test_a_strict_project_sends_no_request_that_has_lost_its_body(self):
+    def test_no_request_is_sent_that_has_lost_its_body(self):
         (self.folder / "routes.yaml").write_text(ROUTES.replace("httpMethod=DELETE", "notify=1"))
-        service = self.start(*STRICT)
+        service = self.start()
         self.assertEqual([service.request("POST", "/forget", json.dumps({"id": one}))[0] for one in ("ada", "a/b")], [400, 400])
         status = self.drom("status")
-        self.assertEqual((self.paths, re.findall(r"^E08\d\d", status, re.M), "/ada" in status), ([], ["E0809", "E0818"], False))
-
-    def test_the_steps_whose_result_is_corrected_are_named(self):
-        self.write_steps(
-            "to: 'sql:SELECT :#${body.v}?batch=true'",
-            "setBody: { json: { a: 1 } }",
-            "validate: { simple: '${body.v} == true' }",
-            "transformDataType: { toType: application-cloudevents+json }",
-            "setHeader: { name: a, jq: '.v |= tonumber?' }",
-            "aggregate: { correlationExpression: { header: a }, completionSize: 2, aggregationStrategy: GroupedBody, steps: [log: x] }",
-            "to: 'sql:SELECT n FROM (SELECT sum(a) n FROM t) WHERE n > :#v'",
-            "to: 'sql:SELECT :#v?batch=true'",
-            "setHeader: { name: a, jq: .v }",
-        )
-        said = self.drom("validate", "routes.yaml", "--upgrade-from", "0.3.0")
-        self.assertEqual(re.findall(r"routes.yaml:(\d+)", said), ["6", "7", "8", "9", "10", "11", "12"])
+        self.assertEqual((self.paths, re.findall(r"^E08\d\d", status, re.M), "/ada" in status), ([], ["E0809"], False))
 
     def test_the_checks_of_jq_do_not_use_up_its_budget(self):
         said = self.drom(

@@ -242,22 +242,18 @@ class Generated(Project):
 
 
 class Examples(Project):
-    def test_a_token_in_the_path_of_a_url_gets_a_warning_and_an_option_takes_it_out_of_labels(self):
+    def test_a_token_in_the_path_of_a_url_is_in_no_label_and_no_log(self):
         token = "madeUp7Token4Qx2wLp9Zr5Kd"
         partner = self.enterContext(HttpMock(lambda request: (422, request.path)))
         self.variables["CHAT_URL"] = f"{partner.url}/services/{token}"
         self.write([route("platform-http:/go", [{"to": "{{env:CHAT_URL}}"}]), route("direct:a", [{"toD": "{{env:CHAT_URL}}?a=${body}"}])])
-        code, said = self.drom("validate", "routes.yaml", "-D", "drom.strict=0.4")
-        self.assertEqual((code, said.count("warning[E0828]")), (0, 2), said)
-        self.assertNotEqual(self.drom("validate", "routes.yaml", "-D", "drom.strict=0.5")[0], 0)
-        for masks in (False, True):
-            service = self.start("-D", f"drom.maskUrlTokens={str(masks).lower()}")
-            service.request("GET", "/go")
-            self.assertEqual(token[4:] not in self.page("/metrics"), masks)
-            service.stop()
-            self.assertIn("answered 422", service.log())
-            self.assertNotIn(token[4:], service.log())
-            self.assertEqual("E0828" not in service.log(), masks)
+        service = self.start()
+        service.request("GET", "/go")
+        self.assertRegex(self.page("/metrics"), f"/services/{token[:4]}(?!{token[4]})")
+        self.assertNotIn(token[4:], self.page("/metrics"))
+        service.stop()
+        self.assertIn("answered 422", service.log())
+        self.assertNotIn(token[4:], service.log())
 
     def test_the_response_of_a_failed_call_is_masked(self):
         partner = self.enterContext(HttpMock(lambda request: (400, request.path)))

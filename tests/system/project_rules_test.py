@@ -141,7 +141,7 @@ class Handlers(Project):
     def test_an_interceptor_stays_in_its_file_and_a_wildcard_takes_no_handler_of_another(self):
         steps = [{"send": {"to": f"direct:{name}", "body": "x"}, "expect": {"body": body}} for name, body in (("a", "seen"), ("b", "x"))]
         self.write(a="- interceptFrom: { steps: [setBody: { constant: seen }] }\n" + route("a", "log: a"),
-                   b=route("b", "log: b").replace("id: b", "id: b, routeConfigurationId: '*'"), 
+                   b=route("b", "log: b").replace("id: b", "id: b, routeConfigurationId: '*'"),
                    all_test=json.dumps({"routes": ["a.yaml", "b.yaml"], "tests": [{"name": "a", "do": steps}]}))
         self.drom("test", ".")
 

@@ -78,7 +78,7 @@ class CapturedRows(Case):
         (path := self.cluster.folder / "given.yaml").write_text(
             Path(self.cluster.folder, "routes.yaml").read_text() + "\n- " +
             json.dumps({"from": {"uri": "debezium-postgres:shop?tableIncludeList=public.a" + options, "steps": [{"to": target}]}}))
-        ran = subprocess.run([sys.argv[1], "validate", path, "-D", "drom.strict=0.4"], capture_output=True, text=True, check=False)
+        ran = subprocess.run([sys.argv[1], "validate", path], capture_output=True, text=True, check=False)
         self.assertEqual(ran.returncode, 0, ran.stderr)
         return "E0825" in ran.stderr and "ordering=commit" in ran.stderr
 

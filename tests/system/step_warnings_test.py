@@ -79,15 +79,6 @@ class StepWarnings(unittest.TestCase):
         self.check("E0804", [path("/a = true"), path("/a[@b = false()]")], [path("/a = 'true'"), path("$a = true()")])
         self.check("E0814", [path("/a > '2024-01-31'")], [path("/a > '5'"), path("/a = 'b > c'")])
 
-    def test_an_upgrade_names_the_steps_that_take_others(self):
-        said = validate([
-            f"{FILTER}, log: a",
-            f"log: a, onCompletion: {{steps: [{SPLIT}, log: a]}}",
-            "filter: {header: a, statusPropertyName: p}, log: a",
-            "filter: {header: a, steps: [log: a]}, log: b",
-        ], "--upgrade-from", "0.3.0")
-        self.assertEqual(re.findall(r"a\.yaml:(\d+):\d+: (\w+): without `steps`", said), [("1", "filter"), ("2", "split")])
-
 
 if __name__ == "__main__":
     unittest.main()

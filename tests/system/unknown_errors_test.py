@@ -160,11 +160,8 @@ class Postgres(AllDrivers, Target):
         with refused.exception, urllib.request.urlopen(url + "/caught") as caught:
             return refused.exception.code, caught.read().decode().strip('"')
 
-    def test_callers_and_handlers_see_a_rejection(self):
-        self.assertEqual(self.answer(), (422, "rejected"))
-
-    def test_an_option_makes_it_transient_for_them(self):
-        self.assertEqual(self.answer(**{"drom.unknownErrors": "transient"}), (503, "transient"))
+    def test_callers_and_handlers_see_an_error_to_try_again(self):
+        self.assertEqual(self.answer(), (503, "transient"))
 
 
 if __name__ == "__main__":

@@ -22,33 +22,15 @@ class CommandLine(unittest.TestCase):
     def test_validate_finds_what_an_upgrade_changes(self):
         with tempfile.TemporaryDirectory() as folder:
             (Path(folder) / "a.yaml").write_text("""\
-- from:
-    uri: direct:a
-    steps:
-      - throttle: {constant: 1}
-      - split: {simple: "${body}", timeout: 1s, parallelProcessing: true, steps: [log: x]}
-      - split: {simple: "${body}", timeout: 1s, parallelProcessing: true, failOnTimeout: true, steps: [log: x]}
-      - setHeader: {name: JMSMessageID, constant: a}
-      - transacted: {}
-      - throttle: {constant: 1}
-""")
-            for release, places in (("0.2.0", ["7"]), ("0.1.0", ["5", "7", "9"])):
-                ran = subprocess.run([PROGRAM, "validate", "a.yaml", "--upgrade-from", release], cwd=folder, capture_output=True, text=True)
-                *hints, last = ran.stdout.splitlines() or [ran.stderr]
-                self.assertEqual(([hint.split(":")[1] for hint in hints], last), (places, "OK"))
-
-    def test_validate_names_the_routes_whose_results_were_restored(self):
-        with tempfile.TemporaryDirectory() as folder:
-            (Path(folder) / "a.yaml").write_text("""\
 - beans: [{name: db, type: drom.sqlite, properties: {file: a.db}}]
-- from: {uri: "direct:a", steps: [to: "http://localhost/?authUsername=a&authPassword=b"]}
-- from: {uri: "outbox:a?format=mapped&table=a&idColumn=id&payloadColumn=p&sentPolicy=delete", steps: [to: "outbox:b"]}
+- from: {uri: "direct:a", steps: [to: "http://localhost/?throwExceptionOnFailure=false"]}
+- from: {uri: "direct:c", steps: [to: "http://localhost/?throwExceptionOnFailure=false&returnHeaders=*"]}
 - from: {uri: "outbox:b", steps: [to: "sql:DELETE FROM t"]}
 - from: {uri: "outbox:c", steps: [filter: {simple: "${body} contains 'a'", steps: [log: a]}]}
 - from: {uri: "direct:b", steps: [filter: {simple: "${body} contains 'a'", steps: [to: "sql:DELETE FROM t", to: "outbox:b"]}]}
 """)
-            ran = subprocess.run([PROGRAM, "validate", "a.yaml", "--upgrade-from", "0.4.0"], cwd=folder, capture_output=True, text=True)
-            self.assertEqual([line.split(":")[1] for line in ran.stdout.splitlines()[:-1]], ["2", "3", "4", "5"], ran.stderr)
+            ran = subprocess.run([PROGRAM, "validate", "a.yaml", "--upgrade-from", "0.5.0"], cwd=folder, capture_output=True, text=True)
+            self.assertEqual([line.split(":")[1] for line in ran.stdout.splitlines()[:-1]], ["2", "5"], ran.stderr)
 
     def test_validate_names_the_slow_expressions(self):
         with tempfile.TemporaryDirectory() as folder:

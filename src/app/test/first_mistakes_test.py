@@ -36,10 +36,10 @@ class FirstMistakes(unittest.TestCase):
             ("routes: a.yaml\ntests: []\n", 78, "run it with `drom test`", route("log: a")),
         ):
             with self.subTest(wrong):
-                ended, said = self.drom("validate", "routes.yaml", "-D", "drom.strict=0.4", routes=wrong)
+                ended, said = self.drom("validate", "routes.yaml", routes=wrong)
                 self.assertEqual(ended, code, said)
                 self.assertIn(hint, said)
-                self.assertEqual(self.drom("validate", "routes.yaml", "-D", "drom.strict=0.5", routes=right), (0, "OK\n"))
+                self.assertEqual(self.drom("validate", "routes.yaml", routes=right), (0, "OK\n"))
 
     def test_properties_keep_their_values_and_the_warning_shows_none(self):
         for value, what in (('"hunter2"', "the quotes"), ("'hunter2'", "the quotes"), ("hunter2 # mine", "is no comment"),
@@ -60,8 +60,7 @@ class FirstMistakes(unittest.TestCase):
 
     def test_doc_finds_options_and_guides(self):
         for words, code, found in (("readLock", 0, "Of the component sftp:"), ("read-lock", 0, "Of the component file:"),
-                                   ("drom.handlerScope", 0, "file with drom.defaults=0.5"), ("guide/outbox", 0, "# "),
-                                   ("drom.strict", 0, "guide/guesses"), ("drom.defaults", 0, "reference/defaults"),
+                                   ("guide/outbox", 0, "# "), ("drom.fastPaths", 0, "guide/settings"),
                                    ("tenants", 0, "tenantScope"), ("row-level security", 64, "guide/"), ("cron", 0, "connectors/cron")):
             ended, said = self.drom("doc", *words.split())
             self.assertEqual((ended, found in said), (code, True), said)

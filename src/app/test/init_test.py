@@ -42,8 +42,6 @@ class Init(Case):
                 project = self.folder / "my projects" / name
                 self.assertIn(f"cd 'my projects/{name}'", self.drom("init", name, f"my projects/{name}"))
                 written = {file.name: file.read_text() for file in project.iterdir()}
-                self.assertIn("\ndrom.strict = 0.5\n", written["application.properties"])
-                self.assertIn("\ndrom.defaults = 0.5\n", written["application.properties"])
                 for file in (EXAMPLES / example).iterdir():
                     if file.is_file() and not file.name.endswith("_test.py"):
                         self.assertEqual(written[file.name], file.read_text().replace("../../docs/reference/routes.", "drom.")

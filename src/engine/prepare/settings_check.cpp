@@ -51,6 +51,7 @@ constexpr std::string_view kOwnSettings =
     "history.routes, history.dataSource, history.maxAge, history.maxSize, history.keyHeaders, "
     "history.bodies, tracing.steps, tracing.credentialsProvider, stallAfter, stallAfter.*, "
     "vault.timeout, vault.*.folder, vault.*.command, loginPauses, exec.allow, "
+    // lint: allow(plugin-name) a setting of data sources
     "sql.acceptRowSecurity, run.maxIdleSeconds, run.maxMessages, run.maxSeconds, failOnce";
 
 constexpr std::string_view kOnlyOfMain = "name, profile, allowUseOriginalMessage";

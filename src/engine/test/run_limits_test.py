@@ -25,7 +25,7 @@ class RunLimits(unittest.TestCase):
 
     def command(self, routes, *options):
         (self.folder / "routes.yaml").write_text(routes)
-        return [PROGRAM, "run", "routes.yaml", "-D", "drom.defaults=0.5", *options]
+        return [PROGRAM, "run", "routes.yaml", *options]
 
     def run_job(self, routes, *options, code=0):
         ran = subprocess.run(self.command(routes, *options), cwd=self.folder, capture_output=True, text=True, timeout=TIMEOUT_S)
@@ -102,11 +102,10 @@ class RunLimits(unittest.TestCase):
         routes = "- from: { uri: 'timer:a?repeatCount=1&delay=0', steps: [delay: { constant: 1500 }, log: exported] }\n"
         self.assertRegex(self.run_job(routes, *IDLE), "(?s)exported.*nothing more has come: 1 done")
 
-    def test_the_settings_of_camel_need_the_later_defaults(self):
+    def test_the_settings_of_camel_end_the_run(self):
         self.assertIn("its time is up", self.run_job(TICKS, "-D", "camel.main.duration-max-seconds=1"))
-        log = self.run_job(TICKS, "-D", "camel.main.durationMaxMessages=2", "-D", "drom.defaults=false", "--max-messages", "5")
-        self.assertEqual(log.count("ticked"), 5)
-        self.assertIn("durationMaxMessages has no effect", log)
+        log = self.run_job(TICKS, "-D", "camel.main.durationMaxMessages=2")
+        self.assertEqual(log.count("ticked"), 2)
         self.assertIn("write a whole number", self.run_job(TICKS, "-D", "drom.run.maxSeconds=soon", code=78))
         self.assertIn("did you mean 'drom.run.maxSeconds'", self.run_job(TICKS, "-D", "drom.run.maxSecond=1", "--max-messages=1"))
 

@@ -43,14 +43,14 @@ def validate(*items, properties=()):
 class Case(unittest.TestCase):
     code = ""
 
-    def warns(self, words, *items, properties=()):
+    def refuses(self, words, *items, properties=()):
         status, said = validate(*items, properties=properties)
         with self.subTest(words):
-            self.assertEqual((status, re.findall(r"\[(E08\d\d)\]", said)), (0, [self.code]), said)
+            self.assertEqual((status, re.findall(r"error\[(E08\d\d)\]", said)), (78, [self.code]), said)
             self.assertIn(words, said)
 
     def is_quiet(self, *items, properties=()):
-        status, said = validate(*items, properties=[*properties, "drom.strict=0.4"])
+        status, said = validate(*items, properties=properties)
         with self.subTest():
             self.assertEqual(status, 0, said)
 
@@ -80,15 +80,15 @@ class OtherSide(Case):
             {"wireTap": {"uri": uri}},
             {"enrich": {"constant": uri}},
         ):
-            self.warns("'concurrentConsumers' is an option of the source", sender(step))
+            self.refuses("'concurrentConsumers' is an option of the source", sender(step))
         channel = {"errorHandler": {"deadLetterChannel": {"deadLetterUri": uri}}}
-        self.warns("`from` that reads", channel, route("direct:a"), route("direct:b"))
-        self.warns("of the source", sender("{{queue}}"), properties=["queue=" + uri])
+        self.refuses("`from` that reads", channel, route("direct:a"), route("direct:b"))
+        self.refuses("of the source", sender("{{queue}}"), properties=["queue=" + uri])
 
     def test_a_poll_is_a_source(self):
         uri = "file:in?fileExist=Append"
         for item in (route(uri), sender({"poll": uri}), sender({"pollEnrich": {"constant": uri}})):
-            self.warns("'fileExist' is an option of the target", item)
+            self.refuses("'fileExist' is an option of the target", item)
         self.is_quiet(sender({"poll": "file:in?noop=true"}, "file:in?operation=read&fileName=a&includeHiddenFiles=true"))
 
     def test_shared_and_default_values_are_quiet(self):
@@ -99,7 +99,6 @@ class OtherSide(Case):
 
     def test_a_strict_project_refuses_it_unless_it_is_suppressed(self):
         uri = "outbox:orders?failurePolicy=park"
-        self.assertIn("error[E0813]", validate(SQLITE, sender(uri), properties=["drom.strict=0.4"])[1])
         self.is_quiet(SQLITE, sender({"to": {"uri": uri, "suppressWarnings": "other-side"}}))
 
 
@@ -118,7 +117,7 @@ class UnknownError(Case):
             "missing-part": "E0801",
             "cancelled": "shutdown",
         }.items():
-            self.warns(words, handled(name), sender(CALL))
+            self.refuses(words, handled(name), sender(CALL))
 
     def test_every_list_of_errors_is_checked(self):
         for step in (
@@ -126,7 +125,7 @@ class UnknownError(Case):
             {"loadBalance": {"failoverLoadBalancer": {"exception": ["timout"]}, "steps": [CALL, CALL]}},
             {"circuitBreaker": {"resilience4jConfiguration": {"recordException": ["timout"]}, "steps": [CALL]}},
         ):
-            self.warns("did you mean 'timeout'", sender(step))
+            self.refuses("did you mean 'timeout'", sender(step))
 
     def test_names_that_can_occur_are_quiet(self):
         known = ("retryable", "not_found", "E0801", "23505", "ENOENT", "UnknownTicket", "org.apache.camel.CamelException")
@@ -141,12 +140,12 @@ class UnsafeCombination(Case):
 
     def test_handlers_that_take_the_events_of_an_outage(self):
         relay = route("outbox:orders", CALL)
-        self.warns("the dead letter channel", SQLITE, CHANNEL, relay)
-        self.warns("the onException", SQLITE, handled("java.lang.Exception"), relay)
-        self.warns("this doCatch", SQLITE, route("outbox:orders", attempt(CALL, "Exception")))
-        self.warns("deadLetterUri takes", SQLITE, route("outbox:o", {"transacted": {"deadLetterUri": "log:d", "steps": [CALL]}}))
+        self.refuses("the dead letter channel", SQLITE, CHANNEL, relay)
+        self.refuses("the onException", SQLITE, handled("java.lang.Exception"), relay)
+        self.refuses("this doCatch", SQLITE, route("outbox:orders", attempt(CALL, "Exception")))
+        self.refuses("deadLetterUri takes", SQLITE, route("outbox:o", {"transacted": {"deadLetterUri": "log:d", "steps": [CALL]}}))
         caller = route("outbox:orders", {"to": "direct:send"}, errorHandler=NO_CHANNEL)
-        self.warns("of route 'send'", SQLITE, CHANNEL, caller, route("direct:send", CALL, id="send"))
+        self.refuses("of route 'send'", SQLITE, CHANNEL, caller, route("direct:send", CALL, id="send"))
 
     def test_handlers_that_leave_an_outage_to_the_relay_are_quiet(self):
         relay = route("outbox:orders", CALL)
@@ -159,12 +158,12 @@ class UnsafeCombination(Case):
 
     def test_a_slot_with_tableless_events_has_no_limit(self):
         relay = route("outbox:o?mode=cdc&maxSlotLag=1000000")
-        self.warns("drops the slot", POSTGRES, relay, sender("outbox:o?mode=cdc&tableless=true"))
+        self.refuses("drops the slot", POSTGRES, relay, sender("outbox:o?mode=cdc&tableless=true"))
         self.is_quiet(POSTGRES, relay, sender("outbox:o?mode=cdc"))
 
     def test_rows_beside_tableless_events(self):
         relay, tableless = route("outbox:o?mode=cdc"), {"to": "outbox:o?mode=cdc&tableless=true"}
-        self.warns("overtake", POSTGRES, relay, route("direct:a", tableless, {"to": "outbox:o?mode=cdc"}))
+        self.refuses("overtake", POSTGRES, relay, route("direct:a", tableless, {"to": "outbox:o?mode=cdc"}))
         self.is_quiet(POSTGRES, relay, route("direct:a", tableless, tableless))
 
     def test_an_inbox_by_name_behind_a_source_that_deletes_or_moves(self):
@@ -186,7 +185,7 @@ class UnsafeCombination(Case):
             (sftp + "&move=done", "CamelFileName", "CamelFileLastModified", sftp),
         ):
             for key in {"header": name}, {"simple": f"${{header.{name}}}"}, {"simple": f"in/${{headers['{name.lower()}']}}"}:
-                self.warns(f"add ${{header.{version}}}", beans, inbox(source, **key))
+                self.refuses(f"add ${{header.{version}}}", beans, inbox(source, **key))
             self.is_quiet(beans, inbox(source, simple=f"${{header.{name}}} ${{header.{version}}}"))
             self.is_quiet(beans, inbox(source, simple="${body[id]}"))
             self.is_quiet(beans, inbox(source, header=name, skipDuplicate=False))
@@ -194,24 +193,24 @@ class UnsafeCombination(Case):
             if keeps:
                 self.is_quiet(beans, inbox(keeps, header=name))
 
-        self.warns("the name alone", beans, inbox(s3, simple="${header.CamelAwsS3BucketName}/${header.CamelAwsS3Key}"))
+        self.refuses("the name alone", beans, inbox(s3, simple="${header.CamelAwsS3BucketName}/${header.CamelAwsS3Key}"))
         for key in ("${file:parent}/${file:onlyname.noext}.${file:ext}", "${routeId}-$simple{file:name}", "${hash(${file:name})}",
                     "${header.CamelFileName.toUpperCase()}", "${headerAs(CamelFileName,String)}"):
-            self.warns("the name alone", beans, inbox("file:in", simple=key))
+            self.refuses("the name alone", beans, inbox("file:in", simple=key))
         self.is_quiet(beans, inbox("file:in", simple="${file:name}-${hash(${body})}"))
 
         for step, language in ("setHeader", "header"), ("setProperty", "exchangeProperty"), ("setVariable", "variable"):
             copy = {step: {"name": "id", "simple": "${file:name}"}}
-            self.warns("the name alone", beans, inbox("file:in", copy, **{language: "id"}))
-            self.warns("the name alone", beans, inbox("file:in", copy, simple=f"${{{language}.id}}"))
+            self.refuses("the name alone", beans, inbox("file:in", copy, **{language: "id"}))
+            self.refuses("the name alone", beans, inbox("file:in", copy, simple=f"${{{language}.id}}"))
             self.is_quiet(beans, inbox("file:in", copy, simple="${body[id]}"))
         renamed = {"setHeader": {"name": "CamelFileName", "simple": "${body[id]}.json"}}
         self.is_quiet(beans, inbox("file:in", renamed, header="CamelFileName"))
         self.is_quiet(beans, inbox("file:in", renamed, simple="${file:name}"))
-        self.warns("the name alone", beans, inbox("file:in", renamed, header="CamelFileNameConsumed"))
+        self.refuses("the name alone", beans, inbox("file:in", renamed, header="CamelFileNameConsumed"))
         calls = route("file:in", {"to": "direct:a"}), route("direct:a", {"to": {"uri": "direct:b"}})
         self.is_quiet(beans, *calls, inbox("direct:b", simple="${body[id]}"))
-        self.warns("the name alone", beans, *calls, inbox("direct:b", header="CamelFileName"), properties=["drom.strict=0.4"])
+        self.refuses("the name alone", beans, *calls, inbox("direct:b", header="CamelFileName"))
 
 
 class NoEffect(Case):
@@ -230,13 +229,13 @@ class NoEffect(Case):
             (sender, "seda:q?offerTimeout=1s", "blockWhenFull=true"),
             (sender, "rabbitmq:e?queues=q", "autoDeclareProducer=true"),
         ):
-            self.warns("works only with " + setting, SQLITE, use(uri))
+            self.refuses("works only with " + setting, SQLITE, use(uri))
             self.is_quiet(SQLITE, use(f"{uri}&{setting}"))
         self.is_quiet(route("file:in?maxDepth=2"), properties=["camel.component.file.recursive=true"])
 
     def test_the_handler_of_a_block_that_always_joins_another(self):
         called = route("direct:b", {"transacted": {"deadLetterUri": "log:dead", "steps": [{"to": "sql:select 1"}]}})
-        self.warns("joins that of its caller", SQLITE, called, sender({"transacted": {"steps": [{"to": "direct:b"}]}}))
+        self.refuses("joins that of its caller", SQLITE, called, sender({"transacted": {"steps": [{"to": "direct:b"}]}}))
         self.is_quiet(SQLITE, called, sender("direct:b"))
 
     def test_a_batch_that_never_gets_a_second_message(self):
@@ -247,43 +246,38 @@ class NoEffect(Case):
         def split(*steps):
             return {"split": {"simple": "${body}", "steps": steps}}
 
-        option = "drom.extendedBatches=true"
-        for words, *steps in ((option, {"filter": some}), (option, {"choice": {"when": [some]}}), (option, split({"filter": some})),
-                              ("the `threads` at r.yaml:2", {"threads": {}}, *block), ("a transaction for each message", plain, *block),
+        for step in {"filter": some}, {"choice": {"when": [some]}}, split({"filter": some}):
+            self.is_quiet(SQLITE, route("seda:in", step))
+        for words, *steps in (("the `threads` at r.yaml:2", {"threads": {}}, *block), ("a transaction for each message", plain, *block),
                               ("which this block joins", plain, split(*block))):
-            self.warns(words, SQLITE, route("seda:in", *steps))
+            self.refuses(words, SQLITE, route("seda:in", *steps))
             self.is_quiet(SQLITE, route("seda:in", *steps), properties=["size=1"])
-            if words == option:
-                self.is_quiet(SQLITE, route("seda:in", *steps), properties=[option])
-        self.warns(option, SQLITE, route("direct:b", *block), sender("direct:b"))
-        self.is_quiet(SQLITE, route("direct:b", *block), sender("direct:b"), properties=[option])
-        self.warns("called for one message", SQLITE, route("direct:b", *block), sender({"enrich": {"constant": "direct:b"}}))
+        self.is_quiet(SQLITE, route("direct:b", *block), sender("direct:b"))
+        self.refuses("called for one message", SQLITE, route("direct:b", *block), sender({"enrich": {"constant": "direct:b"}}))
         for steps in ([split(*block)], [block[0], split(write)]):
             self.is_quiet(SQLITE, route("direct:b", *steps), sender("direct:b"))
         for steps in (block, [{"step": {"steps": block}}], [block[0], {"filter": some | {"steps": [write]}}]):
             self.is_quiet(SQLITE, route("seda:in", *steps))
 
-    def test_a_step_beside_the_block_is_no_error_of_an_earlier_strict_level(self):
+    def test_a_step_beside_the_block_is_named(self):
         routes = SQLITE, route("seda:in", {"delay": {"constant": 1}}, {"transacted": {"batch": 100}}, {"to": "sql:DELETE FROM t"})
-        self.assertRegex(validate(*routes, properties=["drom.strict=0.4"])[1], r"(?s)warning\[E0821\].*the `delay` at r.yaml:2")
-        self.assertRegex(validate(*routes, properties=["drom.strict=0.5"])[1], r"(?s)error\[E0821\].*the `delay` at r.yaml:2")
+        self.assertRegex(validate(*routes)[1], r"(?s)error\[E0821\].*the `delay` at r.yaml:2")
 
 
 class LiteralText(Case):
     code = "E0818"
 
-    def test_a_web_address_keeps_its_code_while_it_is_a_warning(self):
+    def test_a_web_address_with_a_function_is_refused(self):
         uri = "http://localhost:1/x?id=${header.a}"
-        self.assertRegex(validate(sender(uri))[1], r"(?s)warning\[E0511\].*use toD.*\n1 warning\n")
-        self.assertRegex(validate(sender(uri), properties=["drom.strict=0.4"])[1], r"(?s)error\[E0818\].*\n1 error\n")
+        self.assertRegex(validate(sender(uri))[1], r"(?s)error\[E0818\].*\n1 error\n")
         self.assertEqual(validate(sender({"to": {"uri": uri, "suppressWarnings": "literal-text"}}, {"toD": uri})), (0, "OK\n"))
 
     def test_a_function_where_nothing_fills_it_in(self):
         for uri in ("file:out/${header.a}", "seda:q${header.a}"):
-            self.warns("use toD", sender(uri))
+            self.refuses("use toD", sender(uri))
             self.is_quiet(sender({"toD": uri}, {"wireTap": {"uri": uri}}))
-        self.warns("for a property", sender("file:${HOME}/out"))
-        self.warns("the step `poll`", route("file:in/${date:now:yyyy}"))
+        self.refuses("for a property", sender("file:${HOME}/out"))
+        self.refuses("the step `poll`", route("file:in/${date:now:yyyy}"))
 
     def test_options_that_fill_it_in_are_quiet(self):
         targets = (

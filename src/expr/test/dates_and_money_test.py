@@ -81,8 +81,7 @@ class DatesAndMoney(unittest.TestCase):
         data = cls.enterClassContext(data_folder())
         file = pathlib.Path(data, "routes.yaml")
         file.write_text(json.dumps(list(routes()), indent=1))
-        cls.service = Service([PROGRAM, "run", str(file), "-D", "drom.http.host=127.0.0.1", "-D", "drom.http.port={{port}}",
-                               "-D", "drom.strict=0.4"], data)
+        cls.service = Service([PROGRAM, "run", str(file), "-D", "drom.http.host=127.0.0.1", "-D", "drom.http.port={{port}}"], data)
         cls.addClassCleanup(cls.service.kill)
 
     def setUp(self):

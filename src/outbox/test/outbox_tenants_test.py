@@ -7,7 +7,7 @@ import unittest
 import uuid
 
 from durable_nodes import Cluster, available
-from releases import released_program
+from tenant_key_cases import KeyCases
 from topology import Engine, judge, until
 
 RECORD = """transacted: { steps: [idempotentConsumer: { header: eventId, idempotentRepository: inbox, name: record,
@@ -58,51 +58,6 @@ SCOPED = """
 """.replace("GROUP", """correlationExpression: { header: id }, aggregationStrategy: GroupedBody, completionSize: 2, completionTimeout: 1h,
   aggregateController: groups, steps: [setBody: { simple: "${exchangeProperty.CamelAggregatedCorrelationKey}:${body[0]}${body[last]}" },
   to: "direct:note"]""".replace("\n", ""))
-
-
-# The keys are the payload up to its colon, after KEY. Effects are rows of the shared table `notes`.
-KEYED = """
-- beans:
-    - { name: inbox, type: drom.sqlIdempotentRepository }
-    - { name: sagas, type: drom.sqlSagaService }
-    - { name: stored, type: drom.sqlAggregationRepository }
-    - { name: groups, type: drom.aggregateController }
-- route:
-    suppressWarnings: mixed-tenants
-    from:
-      uri: "outbox:x?tenants=PREFIX*&tenantScope=SCOPE&maxPollDelay=50&lease=3s"
-      steps:
-        - setHeader: { name: id, simple: "KEY${header[outbox.key]}" }
-        - choice:
-            when:
-              - simple: ${header.eventType} == 'book'
-                steps:
-                  - saga:
-                      name: trip
-                      correlation: { header: id }
-                      steps: [sagaWait: { name: paid, timeout: 1h }, sagaStep: { name: note, action: "NOTE" }]
-              - { simple: "${header.eventType} == 'pay'", steps: [to: "saga:signal?name=trip&event=paid&correlation=${header.id}"] }
-              - { simple: "${header.eventType} == 'remind'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}&delay=1h"] }
-              - { simple: "${header.eventType} == 'ring'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}"] }
-              - { simple: "${header.eventType} == 'cancel'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}&operation=cancel"] }
-              - { simple: "${header.eventType} == 'end'", steps: [bean: { ref: groups, method: "forceCompletionOfGroup(${header.id})" }] }
-              - { simple: "${header.eventType} == 'endAll'", steps: [bean: { ref: groups, method: forceCompletionOfAllGroups }] }
-              - simple: ${header.eventType} == 'pair'
-                steps:
-                  - aggregate:
-                      correlationExpression: { header: id }
-                      aggregationStrategy: GroupedBody
-                      aggregationRepository: stored
-                      aggregateController: groups
-                      completionSize: 2
-                      steps: [setBody: { simple: "${body[0]}+${body[last]}=${exchangeProperty.CamelAggregatedCorrelationKey}" }, to: "NOTE"]
-            otherwise:
-              steps: [transacted: { steps: [idempotentConsumer: { header: id, name: once, idempotentRepository: inbox, steps: [to: "NOTE"] }] }]
-- from: { uri: "seda:timers?durable=true", steps: [to: "NOTE"] }
-- from:
-    uri: "outbox:callbacks?maxPollDelay=50&lease=3s"
-    steps: [to: "saga:signal?name=trip&event=paid&correlation=${body}"]
-""".replace("NOTE", "sql:INSERT INTO notes (what) VALUES (:#${body})")
 
 
 class Scenarios:
@@ -296,7 +251,7 @@ class Scenarios:
         self.assertEqual(judge(events, self.effects()), {})
 
 
-class InSchemas(Scenarios):
+class InSchemas(KeyCases, Scenarios):
     def send(self, tenant, kind, payload="-", key="1", status="sent"):
         """Waits until the route has handled it, unless `status` is None."""
         self.sql(tenant,
@@ -328,65 +283,6 @@ class InSchemas(Scenarios):
         self.noted(["a"], ["B-2"])
         self.assertEqual([self.sql(tenant, "SELECT used FROM names") for tenant in ("a", "B-2")], [["1"], ["1"]])
         self.assertNotIn("E08", new.log())
-
-    def keyed(self, scope, key="", **options):
-        self.cluster.sql("CREATE TABLE IF NOT EXISTS notes (what text)")
-        routes = KEYED.replace("PREFIX", self.prefix).replace("SCOPE", scope).replace("KEY", key)
-        return self.start((self.cluster.folder / "routes.yaml").read_text() + routes, **options)
-
-    def noted_for_all(self, *notes):
-        until(lambda: sorted(row[0] for row in self.cluster.sql("SELECT what FROM notes")) == sorted(notes), f"the notes {notes}")
-        self.cluster.sql("DELETE FROM notes")
-
-    def test_what_was_stored_without_a_tenant_is_found_by_its_own_tenant_alone(self):
-        self.add("a", "B-2")
-        old = self.keyed("none")
-        for kind, key in ("book", "1"), ("remind", "1"), ("remind", "2"), ("pair", "1"), ("pair", "2"), ("pair", "3"), ("once", "1"):
-            self.send("a", kind, f"old-{kind}{key}", key)
-        self.noted_for_all("old-once1")
-        self.assertEqual(old.stop(), 0)
-        self.keyed("keys")
-        for kind, key in ("book", "1"), ("pay", "1"), ("ring", "1"), ("cancel", "2"), ("pair", "1"), ("end", "2"), ("endAll", "1"), ("once", "1"):
-            self.send("B-2", kind, "b-" + kind, key)
-        self.noted_for_all("b-pay", "b-ring", "b-pair+b-pair=1", "b-once")
-        self.assertEqual(self.cluster.count("drom_timer WHERE timer_key IS NOT NULL AND owner IS NULL"), 2)
-        self.sql("a", "UPDATE outbox_x SET status = 'due', sent_at = NULL WHERE type IN ('book', 'once')")  # a replay
-        for kind, key in ("pay", "1"), ("ring", "1"), ("cancel", "2"), ("pair", "1"), ("end", "2"), ("endAll", "1"):
-            self.send("a", kind, "a-" + kind, key)
-        self.noted_for_all("a-pay", "a-ring", "old-pair1+a-pair=1", "old-pair2+old-pair2=2", "old-pair3+old-pair3=3")
-        until(lambda: self.cluster.count("drom_timer") == 0, "no timer is left")
-        self.sql("a", "UPDATE outbox_x SET status = 'due', sent_at = NULL WHERE type = 'book'")  # of a saga that has ended
-        self.send("a", "once", "last", "1000")
-        until(lambda: self.sql("a", "SELECT count(*) FROM outbox_x WHERE status <> 'sent'") == ["0"], "the replay")
-        self.assertEqual(sorted(self.cluster.sql("SELECT correlation FROM drom_saga")), [["1"], [self.prefix + "B-2/1"]])
-        self.noted_for_all("last")
-
-    def test_a_key_that_names_its_tenant_gets_it_once_and_finds_what_the_last_release_has_stored(self):
-        self.add("a", "B-2")
-        old = self.keyed("keys", "${header.tenant}/", program=released_program(self.cluster.folder))
-        for kind in "book", "remind", "pair", "once":
-            self.send("a", kind, "old-" + kind)
-        self.noted_for_all("old-once")
-        self.assertEqual(old.stop(), 0)
-        self.keyed("keys", "${header.tenant}/")
-        for kind in "book", "pay", "ring", "pair", "once":
-            self.send("a", kind, kind)
-        for kind in "book", "pair", "pair":
-            self.send("a", kind, kind, "2")
-        place = self.prefix + "a/"
-        self.noted_for_all("pay", "ring", f"old-pair+pair={place}1", f"pair+pair={place}2")
-        self.assertEqual(sorted(self.cluster.sql("SELECT correlation FROM drom_saga")), [[place + "2"], [place * 2 + "1"]])
-        until(lambda: self.cluster.count("drom_timer") == 0, "no timer is left")
-
-    def test_a_signal_without_a_tenant_reaches_the_only_saga_with_its_key(self):
-        self.add("a", "B-2")
-        self.keyed("keys")
-        for tenant, key in ("a", "both"), ("B-2", "both"), ("B-2", "one"):
-            self.send(tenant, "book", key=key)
-        self.cluster.sql(f"INSERT INTO outbox_callbacks (payload) VALUES ('one'), ('both'), ('{self.prefix}a/both')")
-        self.noted_for_all("one", self.prefix + "a/both")
-        dead = until(lambda: self.cluster.sql("SELECT last_error FROM outbox_callbacks WHERE status = 'dead'"), "the refusal")
-        self.assertIn("2 tenants have a saga 'trip'", " ".join(dead[0]))
 
     def test_keys_and_statements_belong_to_their_tenant(self):
         self.add("a", "B-2")

@@ -66,7 +66,7 @@ class Failovers(unittest.TestCase):
             f'- from: {{ uri: "outbox:{name}?{options}{"&minStandbys=1" * (name in waiting)}", '
             f'steps: [{first}to: "http://127.0.0.1:{self.receiver.server_port}/{name}?connectionsPerRoute=200"] }}\n'
             for name, (_, options) in outboxes.items())
-        program = release and released_program(release, pair.folder)
+        program = release and released_program(pair.folder)
         self.engines = [Engine(pair.folder, f"engine{i}", routes, LIMIT, program=program).start() for i in range(1 if release else 2)]
         self.addCleanup(lambda: self.passed or print(self.log()[-12000:]))
         for engine in self.engines:

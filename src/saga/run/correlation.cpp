@@ -77,7 +77,7 @@ async<Result<std::string>> addressed_correlation(Node& node, std::string name, s
   // Another process can have begun the saga for a tenant that this one has not seen yet.
   for (const bool anew : {false, true}) {
     std::set<std::string> keys{written};
-    for (const TenantSources::Places& of_source : node.tenants.places) {
+    for (const TenantSources::Lister& of_source : node.tenants.places) {
       const Result<std::vector<std::string>> places = co_await of_source(anew);
       if (!places) co_return places.error();
       for (const std::string& place : *places) keys.insert(place + "/" + written);

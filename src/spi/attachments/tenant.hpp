@@ -56,8 +56,8 @@ struct TenantSources {
     return engine.shared<TenantSources>(std::make_shared<TenantSources>);
   }
   // The places of one source whose keys belong to its tenants: as last listed, or listed `anew`.
-  using Places = std::function<async<Result<std::vector<std::string>>>(bool anew)>;
-  std::vector<Places> places;
+  using Lister = std::function<async<Result<std::vector<std::string>>>(bool anew)>;
+  std::vector<Lister> places;
   std::map<std::string, bool> routes;  // by id: whether it attaches the tenant
   std::set<std::string> data_sources;  // see OwnTenant
   std::set<std::string> relays;        // the routes that get the tenant back from an outbox

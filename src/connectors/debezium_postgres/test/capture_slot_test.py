@@ -84,12 +84,11 @@ class Slot(Capture):
         self.until(lambda: self.assertFalse(engine.ready()) or engine.log().count("reads replication slot") > streams, "it tries again")
         self.assertFalse(engine.ready())
 
-    def test_a_slot_that_only_the_default_name_leads_to_is_a_guess(self):
-        def prepare(strict):
+    def test_a_slot_that_only_the_default_name_leads_to_is_refused(self):
+        def prepare():
             engine = self.prepare("public.items")
             routes = self.cluster.folder / engine.log_path.replace(".log", ".yaml")
             routes.write_text(routes.read_text().replace('"slotName": "debezium", ', ""))
-            engine.command += ["-D", "drom.strict=" + strict]
             return engine
 
         self.slot = "debezium"
@@ -97,14 +96,13 @@ class Slot(Capture):
         self.sql("SELECT pg_create_logical_replication_slot('debezium', 'pgoutput')")
         self.prepare("public.items")
         self.assertNotIn("E0817", self.drom("doctor"))
-        self.assertNotEqual(prepare("0.4").start().process.wait(60), 0)
+        self.assertNotEqual(prepare().start().process.wait(60), 0)
         self.assertIn("was not made by this route", self.engine.log())
         self.assertEqual(self.sql("TABLE pg_publication_rel"), [])
-        self.assertRegex(self.drom("doctor"), "warning.*E0817")
-        self.assertRegex(self.drom("doctor", "-D", "drom.strict=0.4"), "error.*E0817")
-        prepare("false").start()
+        self.assertRegex(self.drom("doctor"), "error.*E0817")
+        self.prepare("public.items").start()
         self.expect(("r", 1))
-        self.assertRegex(self.engine.log(), "(?s)E0817.*reads replication slot")
+        self.assertNotIn("E0817", self.engine.log())
         self.engine.stop()
         self.assertNotIn("E0817", self.drom("doctor"))
         self.sql(f"DELETE FROM {MARKS}")  # as after a crash before the first checkpoint

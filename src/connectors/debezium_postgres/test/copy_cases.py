@@ -52,7 +52,7 @@ class Copies(Capture):
         routes = (copy.folder / "routes.yaml").read_text() + f"""
 - route: {{ id: copy, from: {{ {source}, steps: [{{ transacted: {{ batch: 500 }} }},
     {{ to: "table:*?allowedNames=.*&createTable=true&addColumns=true{options}" }}] }} }}"""
-        engine = Engine(copy.folder, uuid.uuid4().hex, routes, "-Ddrom.strict=0.5", "-Ddrom.defaults=0.5", program=PROGRAM)
+        engine = Engine(copy.folder, uuid.uuid4().hex, routes, program=PROGRAM)
         self.addCleanup(engine.kill)
         return engine.start()
 

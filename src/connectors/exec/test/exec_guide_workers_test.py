@@ -35,7 +35,7 @@ class Guide(PeerCase):
 
     def run_guide(self, routes, worker, *arguments):
         Path(worker).write_text(pasted(worker))
-        self.start(text=pasted(routes), arguments=[f"-Ddrom.exec.allow={self.python}", "-Ddrom.strict=0.4", *arguments])
+        self.start(text=pasted(routes), arguments=[f"-Ddrom.exec.allow={self.python}", *arguments])
 
     def until_files(self, pattern, *names):
         self.drom.until(lambda: sorted(file.name for file in Path().glob(pattern)) == sorted(names), f"{names} in {pattern}")

@@ -7,8 +7,6 @@ import sys
 from amqp_peer.case import GATE, PeerCase, main, route
 from rig import Process
 
-NEW = ["-Ddrom.defaults=0.5", "-Ddrom.strict=0.5"]
-OLD = ["-Ddrom.strict=0.4"]
 NOTE = {"log": "got ${file:name} <${body}>"}
 
 
@@ -30,7 +28,7 @@ class FolderCase(PeerCase):
 
 class Writers(FolderCase):
     def test_a_file_is_taken_whole_and_also_when_it_is_empty(self):
-        self.start(route(self.source(move="done", readLockCheckInterval=50), NOTE), arguments=NEW)
+        self.start(route(self.source(move="done", readLockCheckInterval=50), NOTE))
         with (self.folder / "in/a").open("w", buffering=1) as writer:
             writer.write("1\n")
             self.put("in/b", "")
@@ -46,24 +44,24 @@ class Writers(FolderCase):
         asked = route("platform-http:/ask", {"poll": {"uri": self.source("asked")["uri"], "timeout": 0}})
         for name in *sources, "asked":
             self.put(f"{name}/{name}")
-        self.start(*routes, asked, arguments=NEW)
+        self.start(*routes, asked)
         self.assertEqual(self.post("/ask", "y", **{"Content-Type": "text/plain"}), (200, "x"))
         for name in sources:
             self.until_logged(f"got {name} <x>")
         self.assert_quiet()
 
     def test_the_options_of_the_lock_need_no_lock_beside_them(self):
-        self.start(route(self.source(readLockMinAge="1h"), NOTE), arguments=NEW)
+        self.start(route(self.source(readLockMinAge="1h"), NOTE))
         self.assert_quiet()
 
     def test_a_stop_ends_the_wait(self):
         source = self.source(delay="2h", readLockCheckInterval="1h")
         self.put("in/a")
-        self.start(route(source, NOTE), arguments=NEW)
+        self.start(route(source, NOTE))
         self.assertEqual((self.drom.terminate(), self.names()), (0, ["a"]))
 
     def test_a_moved_file_that_grows_is_reported(self):
-        self.start(route(self.source(move="done"), NOTE), arguments=OLD)
+        self.start(route(self.source(move="done", readLock="markerFile"), NOTE))
         self.put("in/replaced", "1")
         self.drom.until(lambda: self.names("in/done") == ["replaced"], "the first file")
         self.put("in/done/replaced", "the next delivery")
@@ -80,7 +78,7 @@ class Writers(FolderCase):
         source = self.source(delete=True, deleteDelay=1)
         self.put("in/.drom-handled-1-whole.wait", "1")
         self.put("in/.drom-handled-1-half.wait", "12")
-        self.start(route(source, NOTE), arguments=NEW)
+        self.start(route(source, NOTE))
         self.until_logged("'half' has grown")
         self.drom.until(lambda: not self.names(), "an empty folder")
         self.assertEqual(self.names("in/.camel"), ["half"])
@@ -91,22 +89,22 @@ class Writers(FolderCase):
         self.put("in/.drom-handled-1-old.wait", "1")
         os.utime(self.folder / "in/.drom-handled-1-old.wait", (1, 1))
         self.put("in/.drom-handled-1-young.wait", "1")
-        self.start(route(self.source(delete=True, deleteDelay="1h"), NOTE), arguments=NEW)
+        self.start(route(self.source(delete=True, deleteDelay="1h"), NOTE))
         self.drom.until(lambda: len(self.names()) == 1, "the deletion of the old file")
         self.assertEqual((self.drom.terminate(), self.names()), (0, [".drom-handled-1-young.wait"]))
 
 
 class Processes(FolderCase):
-    def start_two(self, *steps, arguments, **options):
-        self.start(route(self.source(**options), *steps), arguments=arguments)
+    def start_two(self, *steps, **options):
+        self.start(route(self.source(**options), *steps))
         ports = ["-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port=0", "-Ddrom.management.port=0"]
-        other = self.enterContext(Process([sys.argv[1], "run", self.folder / "routes.yaml", *ports, *arguments], self.folder / "other.log"))
+        other = self.enterContext(Process([sys.argv[1], "run", self.folder / "routes.yaml", *ports], self.folder / "other.log"))
         other.until_match("running: ")
         return other
 
     def test_each_file_runs_once(self):
         chance = random.Random(919)
-        other = self.start_two(NOTE, {"delay": {"constant": 10}}, arguments=NEW, readLock="changed", readLockCheckInterval=20, move="done")
+        other = self.start_two(NOTE, {"delay": {"constant": 10}}, readLock="changed", readLockCheckInterval=20, move="done")
         names = sorted(f"{chance.getrandbits(32):x}" for _ in range(60))
         for name in names:
             self.put(f"in/{name}", "x" * chance.randint(1, 50))
@@ -116,7 +114,7 @@ class Processes(FolderCase):
         self.assertNotRegex(log, " (warning|error) ")
 
     def test_without_a_marker_the_log_tells_of_the_other(self):
-        other = self.start_two(NOTE, GATE, arguments=OLD, readLock="changed", readLockCheckInterval=20, delete=True)
+        other = self.start_two(NOTE, GATE, readLockMarkerFile=False, readLock="changed", readLockCheckInterval=20, delete=True)
         self.put("in/a")
         other.until_match("got a")
         self.until_logged("got a")

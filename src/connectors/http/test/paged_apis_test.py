@@ -131,7 +131,7 @@ class PagedApis(PeerCase):
             steps = [{"removeHeaders": "*"}, {"setBody": {"json": sent} if sent else {"constant": ""}},
                      {"to": f"{mock.url}/{name}?paging=#{name}{query}"}, {"marshal": {"json": {}}}]
             routes.append(trying(name, *steps))
-        self.start({"beans": beans}, *routes, arguments=["-Ddrom.strict=0.4"])
+        self.start({"beans": beans}, *routes)
 
     def test_each_gives_all_items_without_a_guess(self):
         self.begin({})

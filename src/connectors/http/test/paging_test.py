@@ -196,7 +196,7 @@ class Paging(PeerCase):
         api = self.api(lambda _: {"data": [1], "nextCursor": "a"})
         meant = {"uri": api.url + "?paging=c", "suppressWarnings": "no-match"}
         self.start(beans(c=CURSOR, p={"by": "page", "parameter": "p"}), trying("first", {"to": api.url + "?paging=p"}),
-                   trying("end", {"to": api.url + "?paging=c"}), trying("meant", {"to": meant}, JSON), arguments=["-Ddrom.strict=0.4"])
+                   trying("end", {"to": api.url + "?paging=c"}), trying("meant", {"to": meant}, JSON))
         self.assertRegex(self.ask("first"), "(?s)^data: .*E0801.*write p=1 or p=0 in the URL")
         self.assertEqual(api.seen, [])
         self.assertRegex(self.ask("end"), "^data: .*E0812")
@@ -207,8 +207,7 @@ class Paging(PeerCase):
         apis = {"lost": lambda _: {"data": [1], "has_more": True}, "doubted": lambda _: {"data": [1], "after_cursor": "a"},
                 "short": lambda _: {"data": [1], "kind": "list"}, "proven": lambda _: pages.pop(0)}
         calls = {name: f"{self.api(api).url}?paging={name}&limit={10 if name == 'short' else 1}" for name, api in apis.items()}
-        self.start(beans(**dict.fromkeys(apis, CURSOR)), *(trying(name, {"to": call}, JSON) for name, call in calls.items()),
-                   arguments=["-Ddrom.strict=0.5", "-Ddrom.defaults=0.5"])
+        self.start(beans(**dict.fromkeys(apis, CURSOR)), *(trying(name, {"to": call}, JSON) for name, call in calls.items()))
         self.assertRegex(self.ask("lost"), "^data: .*E0812")
         self.assertEqual([self.ask(name) for name in ("doubted", "short", "proven", "proven")], ["[1]", "[1]", "[1,2]", "[3]"])
         self.drom.terminate()

@@ -76,7 +76,6 @@ class FixedKeys(unittest.TestCase):
         cls.node = start(cls.addClassCleanup, folder, f"""
 - beans:
     - {{ name: shared, type: drom.jwt, properties: {{ secret: {SECRET}, issuer: us, audience: [shop, till] }} }}
-    - {{ name: exact, type: drom.jwt, properties: {{ secret: {SECRET}, audience: shop, requireNumericDates: true }} }}
     - {{ name: kept, type: drom.jwt, properties: {{ secret: {SECRET}, audience: "*", algorithms: [HS384, HS512], keepHeader: true }} }}
     - {{ name: pem, type: drom.jwt, properties: {{ publicKeyFile: "{folder}/keys.pem", audience: shop }} }}
     - {{ name: pinned, type: drom.jwt, properties: {{ publicKey: {json.dumps(pem(RSA))}, algorithms: RS256, header: X-Assertion }} }}
@@ -107,7 +106,7 @@ class FixedKeys(unittest.TestCase):
     uri: platform-http:/pass?login=kept
     steps: [to: "http://127.0.0.1:{{{{port}}}}/kept?forwardCredentials=true"]
 """ + "".join(f'- from: {{ uri: "platform-http:/{name}?login={name}", {SHOW} }}\n'
-              for name in ("shared", "exact", "kept", "pem", "pinned", "users", "tills", "standard", "github", "stripe")))
+              for name in ("shared", "kept", "pem", "pinned", "users", "tills", "standard", "github", "stripe")))
 
     def admitted(self, path, headers, body=None):
         status, _, answer = self.node.request("POST" if body else "GET", path, body, headers)
@@ -143,12 +142,10 @@ class FixedKeys(unittest.TestCase):
         self.refused("/pem", bearer(jwt.encode(claims, OTHER_RSA, "RS256", {"jwk": jwk(OTHER_RSA, "x")})), "not signed")
         self.refused("/pem", bearer(jwt.encode(claims, RSA, "RS256", {"crit": ["x"], "x": 1})), "malformed")
 
-    def test_a_date_that_is_a_text_gets_a_warning_or_is_refused(self):
+    def test_a_date_that_is_a_text_is_refused(self):
         for claims in ({"exp": str(2**32)}, {"nbf": "1"}):
-            self.admitted("/shared", bearer(token(**claims)))
-            self.refused("/exact", bearer(token(**claims)), "no number")
-        self.admitted("/exact", bearer(token()))
-        self.assertEqual(self.node.log().count("requireNumericDates"), 1)
+            self.refused("/shared", bearer(token(**claims)), "no number")
+        self.admitted("/shared", bearer(token()))
 
     def test_claims_are_checked(self):
         now = int(time.time())

@@ -325,7 +325,7 @@ class Campaign:
         self.processes = {}
         self.earlier_drom = options.drom
         with contextlib.suppress(unittest.SkipTest):
-            self.earlier_drom = released_program("0.5.0", folder)
+            self.earlier_drom = released_program(folder)
 
     def start(self, node, target, *options, earlier=False):
         drom, routes = (self.earlier_drom, "earlier.yaml") if earlier else (self.options.drom, "routes.yaml")

@@ -70,13 +70,13 @@ class Sqlite(unittest.TestCase):
         return subprocess.check_output([DROM, *arguments, "--url", self.db.url], text=True)
 
     def test_a_saga_does_not_grow_with_its_rounds(self):
-        node = self.node(LOOP, properties="drom.strict=0.4\n")
+        node = self.node(LOOP)
         self.post(node, "/start")
         rows = self.db.count("drom_saga_step")
         for tick in range(120):
             self.assertEqual(self.post(node, "/tick", str(tick)), "accepted")
         node.kill()
-        node = self.node(LOOP, properties="drom.strict=0.4\n")
+        node = self.node(LOOP)
         self.assertEqual([self.post(node, "/tick", tick) for tick in ("20", "119")], ["duplicate"] * 2)
         self.assertEqual(self.keys, ["open/do"] + [f"charge/{number}/do" for number in range(121)])
         self.assertEqual((self.db.count("drom_saga_step"), self.db.count("drom_saga_event")), (rows, 100))
@@ -107,7 +107,7 @@ class Sqlite(unittest.TestCase):
         change = "- from: {uri:", more + "- from: {uri:"
         self.db.rows("CREATE TABLE line (item varchar(9))")
         new = self.node(cart, change=change)
-        old = self.node(cart, released_program("0.5.0", self.enterContext(data_folder())), change=change)
+        old = self.node(cart, released_program(self.enterContext(data_folder())), change=change)
         items = [f"i{number}" for number in range(60, 0, -1)]
         # All signals are stored before their saga starts, and so wait together.
         for number, (bursts, ends, runs) in enumerate([(new, new, old), (new, old, new), (old, new, new)], 1):

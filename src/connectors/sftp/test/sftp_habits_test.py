@@ -89,41 +89,29 @@ class Mailboxes(HabitCase):
         self.until_logged("there is no copy")
 
 
-class NewDefaults(HabitCase):
-    NEW = ["-Ddrom.defaults=0.5", "-Ddrom.strict=0.5"]
-
+class Restarts(HabitCase):
     def mailbox(self):
         return self.sftp(user="mailbox", localWorkDirectory="{{data}}/kept", readLockCheckInterval=20)
 
     def test_a_download_outlasts_a_kill(self):
         for name, content in SENT.items():
             self.put(name, content)
-            self.start(route(self.mailbox(), {"log": "began ${file:name};"}, GATE, COPY), arguments=self.NEW)
+            self.start(route(self.mailbox(), {"log": "began ${file:name};"}, GATE, COPY))
             self.until_logged(f"began {name};")
             self.drom.kill()
             self.assertEqual(self.files(), {})
-            self.start(route(self.mailbox(), COPY), arguments=self.NEW)
+            self.start(route(self.mailbox(), COPY))
             self.drom.until(lambda name=name: self.files(self.folder / "got").get(name) == SENT[name], name)
             self.drom.until(lambda: not os.listdir(self.folder / "kept"), "no copy is left")
             self.drom.kill()
 
-    def test_without_them_the_next_process_names_the_copy(self):
-        self.put("small", SENT["small"])
-        source = self.sftp(user="mailbox", localWorkDirectory="{{data}}/kept")
-        self.start(route(source, NOTE, GATE))
-        self.until_logged("handled small;")
-        self.drom.kill()
-        self.start(route(source, NOTE))
-        self.until_logged("an earlier process has not finished 'small'")
-        self.assertEqual([path.read_bytes() for path in self.folder.glob("kept/*/small")], [SENT["small"]])
-
     def test_a_file_that_the_server_keeps_runs_once_after_a_kill(self):
         self.put("small")
         source = self.sftp(localWorkDirectory="{{data}}/kept", readLockCheckInterval=20)
-        self.start(route(source, {"log": "began;"}, GATE), arguments=self.NEW)
+        self.start(route(source, {"log": "began;"}, GATE))
         self.until_logged("began;")
         self.drom.kill()
-        self.start(route(source, NOTE), arguments=self.NEW)
+        self.start(route(source, NOTE))
         self.drom.until(lambda: self.runs()[0] and not os.listdir(self.folder / "kept"), "no copy is left")
         self.assertNotIn("an earlier process", self.drom.log())
 
@@ -131,7 +119,7 @@ class NewDefaults(HabitCase):
         self.put("half", b"1")
         self.put("whole", b"1")
         with (self.remote / "half").open("ab", buffering=0) as upload:
-            self.start(route(self.sftp(delete=True, readLockCheckInterval=20), NOTE), arguments=self.NEW)
+            self.start(route(self.sftp(delete=True, readLockCheckInterval=20), NOTE))
             self.until_files({".drom-handled-1-half.wait": b"1", ".drom-handled-1-whole.wait": b"1"})
             upload.write(b"2")
         self.assertEqual(self.drom.terminate(), 0)

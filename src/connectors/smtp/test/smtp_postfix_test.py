@@ -77,7 +77,7 @@ class Postfix(PeerCase):
         self.assertEqual(self.metric("drom_guesses_total"), 2)
 
     def test_a_strict_project_sends_nothing_without_its_login(self):
-        self.start(mailing("plain", **LOGIN), arguments=["-Ddrom.strict=0.4"])
+        self.start(mailing("plain", **LOGIN))
         for _ in range(2):
             self.assertRegex(self.ask("plain"), "^denied: .*offers no login")
         self.assertEqual(self.mails(), [])

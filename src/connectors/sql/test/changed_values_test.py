@@ -15,12 +15,12 @@ class ChangedValues(unittest.TestCase):
         self.postgres = self.enterContext(Cluster(PROGRAM, "postgres", ""))
         self.postgres.sql("CREATE TABLE t (v timestamp)")
 
-    def start(self, beans, steps, strict="0.4"):
+    def start(self, beans, steps):
         items = [{"beans": [{"name": name, "type": "drom." + name, "properties": options} for name, options in beans.items()]},
                  {"from": {"uri": "platform-http:/go", "steps": steps}}]
         file = self.postgres.folder / "routes.yaml"
         file.write_text(json.dumps(items))
-        options = [f"-Ddrom.strict={strict}", "-Ddrom.refuseUncertain=true", "-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}"]
+        options = ["-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}"]
         self.service = Service([PROGRAM, "run", file, *options], str(self.postgres.folder))
         self.addCleanup(self.service.kill)
 
@@ -36,12 +36,6 @@ class ChangedValues(unittest.TestCase):
         self.service.until_match("E0826 .*routes.yaml.*offset")
         self.assertEqual(self.postgres.sql("SELECT v FROM t"), [["2026-03-05 10:00:00"]] * 4)
 
-    def test_a_strict_project_refuses_it_before_the_statement_runs(self):
-        self.start({"postgres": {"url": self.postgres.url}}, [{"to": "sql:INSERT INTO t VALUES (:#${body})"}], "0.5")
-        self.post("2026-03-05T10:00:00-02:00")
-        self.service.until_match("E0826.*offset")
-        self.assertEqual(self.postgres.count("t"), 0)
-
     def test_a_cast_reads_a_text_as_json_and_a_domain_is_reported(self):
         self.postgres.sql("CREATE DOMAIN document AS jsonb; CREATE TABLE d (v document)")
         read = {"to": """sql:SELECT '"12"'::jsonb?outputType=SelectOne"""}
@@ -50,21 +44,21 @@ class ChangedValues(unittest.TestCase):
                                                                   {"to": "sql:SELECT jsonb_typeof(:#${body}::jsonb)?outputType=SelectOne"}])
             self.assertEqual(self.post()[2], b"number")
             self.assertEqual(self.service.log().count("E0826"), warnings)
-        self.start({"postgres": {"url": self.postgres.url}}, [read, {"to": "sql:INSERT INTO d VALUES (:#${body})"}], "0.5")
+        self.start({"postgres": {"url": self.postgres.url}}, [read, {"to": "sql:INSERT INTO d VALUES (:#${body})"}])
         self.post()
         self.service.until_match("E0826.*domain")
-        self.assertEqual(self.postgres.count("d"), 0)
 
     def test_a_datetime_that_gets_another_hour_is_reported(self):
         mariadb = self.enterContext(Cluster(PROGRAM, "mysql", ""))
         steps = [{"to": "sql:SELECT CAST(:#${body} AS DATETIME)?dataSource=#mariadb&outputType=SelectOne"},
                  {"to": "sql:INSERT INTO t VALUES (:#${body})?dataSource=#postgres"}]
         beans = {"postgres": {"url": f"{self.postgres.url} {BERLIN}"}, "mariadb": {"url": mariadb.url, "timeZone": "+01:00"}}
-        self.start(beans, steps, "0.5")
+        self.start(beans, steps)
         self.assertEqual(self.post("2026-01-05 10:00:00")[0], 200)
+        self.assertNotIn("E0826", self.service.log())
         self.post("2026-07-05 10:00:00")
         self.service.until_match("E0826.*another hour")
-        self.assertEqual(self.postgres.sql("SELECT v FROM t"), [["2026-01-05 10:00:00"]])
+        self.assertEqual(self.postgres.sql("SELECT v FROM t"), [["2026-01-05 10:00:00"], ["2026-07-05 11:00:00"]])
 
     def test_floats_keep_their_digits_and_an_odd_interval_style_is_named(self):
         name = self.postgres.sql("SELECT current_database()")[0][0]

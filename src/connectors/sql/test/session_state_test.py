@@ -2,7 +2,6 @@
 import concurrent.futures
 import json
 import os
-import subprocess
 import sys
 import unittest
 
@@ -10,29 +9,21 @@ from durable_nodes import Cluster, Node, available
 
 PROGRAM = sys.argv.pop(1)
 
-# A statement that leaves state, one that counts what is left of it, and a part of the warning.
+# A statement that leaves state, and one that counts what is left of it.
 LEAVES = {
     "postgres": [
-        ("SET app.tenant = 'acme'", "SELECT count(*) WHERE current_setting('app.tenant', true) = 'acme'", "SET LOCAL"),
+        ("SET app.tenant = 'acme'", "SELECT count(*) WHERE current_setting('app.tenant', true) = 'acme'"),
         ("SELECT set_config('app.user', lower('ADA'), false)",
-         "SELECT count(*) WHERE current_setting('app.user', true) = 'ada'", "true as"),
-        ("DO $$ BEGIN EXECUTE 'SET app.role = 7'; END $$", "SELECT count(*) WHERE current_setting('app.role', true) = '7'", "SET LOCAL"),
-        ("CREATE TEMP TABLE IF NOT EXISTS cart (n int)", "SELECT count(to_regclass('pg_temp.cart'))", "ON COMMIT DROP"),
+         "SELECT count(*) WHERE current_setting('app.user', true) = 'ada'"),
+        ("DO $$ BEGIN EXECUTE 'SET app.role = 7'; END $$", "SELECT count(*) WHERE current_setting('app.role', true) = '7'"),
+        ("CREATE TEMP TABLE IF NOT EXISTS cart (n int)", "SELECT count(to_regclass('pg_temp.cart'))"),
         ("SELECT pg_try_advisory_lock(pg_backend_pid())",
-         "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()", "pg_advisory_xact_lock")],
+         "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()")],
     "mysql": [
-        ("SET @tenant = 'acme'", "SELECT count(@tenant)", "the variable"),
-        ("SET SESSION group_concat_max_len = 77", "SELECT @@group_concat_max_len = 77", "the setting"),
-        ("SELECT get_lock(concat('a', connection_id()), 0)", "SELECT count(is_used_lock(concat('a', connection_id())))", "the lock")],
-    "sqlserver": [("CREATE TABLE #cart (n int)", "SELECT count(object_id('tempdb..#cart'))", "the temporary table")],
-}
-QUIET = {
-    "postgres": ["SET LOCAL app.tenant = 'acme'", "SELECT set_config('app.user', lower('ADA'), true::boolean)",
-                 "DO $$ BEGIN UPDATE t SET a = 1; END $$", "SELECT pg_advisory_xact_lock(1)",
-                 "CREATE TEMP TABLE cart (n int) ON COMMIT DROP", "INSERT INTO temp VALUES (1)", "UPDATE t SET a = 'get_lock ('"],
-    "mysql": ["SET STATEMENT max_statement_time = 1 FOR SELECT 1", "UPDATE t SET a = 1"],
-    "sqlserver": ["DECLARE @cart TABLE (n int); INSERT INTO @cart VALUES (1)", "EXEC price 1", "SET NOCOUNT ON; SELECT 1"],
-    "sqlite": ["CREATE TEMP TABLE cart (n int)"],
+        ("SET @tenant = 'acme'", "SELECT count(@tenant)"),
+        ("SET SESSION group_concat_max_len = 77", "SELECT @@group_concat_max_len = 77"),
+        ("SELECT get_lock(concat('a', connection_id()), 0)", "SELECT count(is_used_lock(concat('a', connection_id())))")],
+    "sqlserver": [("CREATE TABLE #cart (n int)", "SELECT count(object_id('tempdb..#cart'))")],
 }
 # What a statement's text does not show: the definitions, a call that sets the tenant, and a query for it.
 HIDDEN = {
@@ -50,7 +41,6 @@ HIDDEN = {
                  CREATE FUNCTION pure(t text) RETURNS text NO SQL RETURN t //""", "SELECT count(@tenant)"),
 }
 SESSION = {"postgres": "SELECT pg_backend_pid()", "mysql": "SELECT connection_id()"}
-NEW = {"drom.defaults": "0.5", "drom.strict": "0.5"}
 
 
 def route(path, *statements, block=True):
@@ -60,7 +50,7 @@ def route(path, *statements, block=True):
 
 def routes_of(kind):
     return "".join(route(f"set{i}", sets, reads) + route(f"read{i}", reads) + route(f"alone{i}", sets, block=False)
-                   for i, (sets, reads, _) in enumerate(LEAVES[kind]))
+                   for i, (sets, reads) in enumerate(LEAVES[kind]))
 
 
 def define(cluster, routines):
@@ -78,62 +68,46 @@ def hidden_routes(kind):
         + route(f"{name}-last", f"SELECT {name}(concat('ac', 'me'))", block=False) for name in ("enter", "keep", "dark", "pure"))
 
 
-def warnings_of(cluster):
-    done = subprocess.run([PROGRAM, "validate", cluster.folder / "routes.yaml"], capture_output=True, text=True, check=True)
-    return done.stdout + done.stderr
-
-
 class SessionState(unittest.TestCase):
-    def start(self, cluster, options, **properties):
+    def start(self, cluster, options):
         file = cluster.folder / "routes.yaml"
         file.write_text(file.read_text().replace("properties: {", f"properties: {{{options}, ", 1))
-        node = Node(cluster, **properties)
+        node = Node(cluster)
         cluster.until(lambda: node.request("/read0")[0] == 200, "the service answers")
         return node
 
     def check_that_it_stays(self, kind):
         with Cluster(PROGRAM, kind, routes_of(kind)) as cluster:
-            told, node = warnings_of(cluster), self.start(cluster, "poolSize: 1")
-            for i, (sets, _, warning) in enumerate(LEAVES[kind]):
+            node = self.start(cluster, "poolSize: 1, cleanSessions: false")
+            for i, (sets, _) in enumerate(LEAVES[kind]):
                 self.assertEqual([node.request(f"/{path}{i}")[1] for path in ("read", "set", "read")], ["0", "1", "1"], sets)
-                self.assertIn(warning, told)
+            self.assertNotIn("E08", cluster.log())
 
-    def check_that_it_ends(self, kind, option):
+    def check_that_it_ends(self, kind):
         with Cluster(PROGRAM, kind, routes_of(kind)) as cluster, concurrent.futures.ThreadPoolExecutor(6) as pool:
-            node = self.start(cluster, f"poolSize: 1, {option}: true")
-            self.assertNotIn("E0817", warnings_of(cluster))
+            node = self.start(cluster, "poolSize: 1")
             # With callers in line, a transaction is sent right behind the one before it.
             paths = [f"/{path}{i}" for i in range(len(LEAVES[kind])) for path in ("set", "read") * 3]
             self.assertEqual([text for _, text in pool.map(node.request, paths)], ["1", "0"] * (len(paths) // 2), cluster.log())
             self.assertNotIn("E0821", cluster.log())
-            self.assertEqual([node.request("/alone0")[0] < 300, node.request("/read0")[1]], [True, "0"])
-            cluster.until(lambda: "put these steps into one transacted block" in cluster.log(), "the warning")
+            self.assertEqual([node.request("/alone0")[0] < 300, node.request("/read0")[1]], [False, "0"])
+            cluster.until(lambda: "put these steps into one transacted block" in cluster.log(), "the refusal")
 
-    def test_by_default_it_stays_with_a_warning(self):
+    def test_without_the_cleaning_it_stays(self):
         for kind in filter(available, LEAVES):
             with self.subTest(kind):
                 self.check_that_it_stays(kind)
 
-    def test_with_the_option_it_reaches_no_other_message(self):
+    def test_it_reaches_no_other_message(self):
         for kind in filter(available, LEAVES):
-            for option in "resetSessions", "cleanSessions":
-                with self.subTest(kind, option=option):
-                    self.check_that_it_ends(kind, option)
+            with self.subTest(kind):
+                self.check_that_it_ends(kind)
 
-    def test_what_a_function_leaves_gets_a_warning(self):
+    def test_what_a_function_leaves_ends_and_the_connection_stays(self):
         for kind in filter(available, HIDDEN):
             with self.subTest(kind), Cluster(PROGRAM, kind, hidden_routes(kind)) as cluster:
                 define(cluster, HIDDEN[kind][0])
-                node = self.start(cluster, "poolSize: 1", **{"drom.strict": "0.4"})
-                self.assertEqual([node.request(path)[1] for path in ("/pure", "/enter", "/keep", "/read0")], ["0", "1", "1", "1"])
-                node.stop()
-                self.assertEqual(cluster.log().count("unsafe-combination/hidden-session-state"), 2, cluster.log())
-
-    def test_with_the_new_defaults_what_a_function_leaves_ends_and_the_connection_stays(self):
-        for kind in filter(available, HIDDEN):
-            with self.subTest(kind), Cluster(PROGRAM, kind, hidden_routes(kind)) as cluster:
-                define(cluster, HIDDEN[kind][0])
-                node = self.start(cluster, "poolSize: 1", **NEW)
+                node = self.start(cluster, "poolSize: 1")
                 session = node.request("/session")
                 for name in "enter", "keep", "dark":
                     answers = [node.request(path)[1] for path in (f"/{name}", "/read0", f"/{name}-last", "/read0", "/pure-alone")]
@@ -144,7 +118,7 @@ class SessionState(unittest.TestCase):
                 node.stop()
                 self.assertEqual(cluster.log().count("put these steps into one transacted block"), 2, cluster.log())
 
-    def test_with_the_new_defaults_a_failure_leaves_nothing_and_the_own_settings_stay(self):
+    def test_a_failure_leaves_nothing_and_the_own_settings_stay(self):
         cases = {
             "postgres": (("SET statement_timeout = 1000", "SET search_path = nowhere", "SET ROLE pg_monitor"),
                          "SELECT pg_advisory_lock(7), 1 / (random() * 0)::int",
@@ -163,48 +137,40 @@ class SessionState(unittest.TestCase):
                 else:
                     file, options = cluster.folder / "routes.yaml", options + ", storeSchema: drom"
                     file.write_text(file.read_text().replace("sslmode=disable", "sslmode=disable options=-capp.url=kept"))
-                node = self.start(cluster, options, **NEW)
+                node = self.start(cluster, options)
                 before = node.request("/read0"), node.request("/session")
                 for path, fine in ("/change", True), ("/fail", False), ("/fail-alone", False):
                     self.assertEqual(node.request(path)[0] < 300, fine, cluster.log())
                     self.assertEqual((node.request("/read0"), node.request("/session")), before, path)
 
     @unittest.skipUnless("DROM_TEST_POSTGRES_POOLER" in os.environ, "no PgBouncer")
-    def test_behind_a_pooler_the_new_defaults_warn(self):
+    def test_behind_a_pooler_it_stays_with_a_warning(self):
         with Cluster(PROGRAM, "postgres", route("read0", "SELECT 1") + route("set", "SET app.unread = 1")) as cluster:
             file = cluster.folder / "routes.yaml"
             file.write_text(file.read_text().replace(os.environ["DROM_TEST_POSTGRES"], os.environ["DROM_TEST_POSTGRES_POOLER"]))
-            node = self.start(cluster, "poolSize: 1", **NEW)
+            node = self.start(cluster, "poolSize: 1")
             self.assertNotIn("warning", cluster.log())
             self.assertLess(node.request("/set")[0], 300)
             cluster.until(lambda: "hidden-session-state" in cluster.log(), "the warning")
 
-    def test_with_the_new_defaults_a_temporary_table_of_sqlite_ends_with_its_block(self):
+    def test_a_temporary_table_of_sqlite_ends_with_its_block(self):
         cart = route("read0", "CREATE TEMP TABLE IF NOT EXISTS cart (n int UNIQUE)", "INSERT INTO cart SELECT n FROM own",
                      "SELECT count(*) FROM cart")
         with Cluster(PROGRAM, "sqlite", cart) as cluster:
-            node = self.start(cluster, "init: CREATE TEMP TABLE own AS SELECT 1 AS n", **NEW)
+            node = self.start(cluster, "init: CREATE TEMP TABLE own AS SELECT 1 AS n")
             self.assertEqual([node.request("/read0")[1] for _ in range(2)], ["1", "1"])
             self.assertNotIn("warning", cluster.log())
 
-    def test_what_ends_with_its_transaction_gets_no_warning(self):
-        for kind in filter(available, QUIET):
-            with self.subTest(kind), Cluster(PROGRAM, kind, route("quiet", *QUIET[kind])) as cluster:
-                self.assertNotIn("E0817", warnings_of(cluster))
-
     @unittest.skipUnless(available("postgres"), "no PostgreSQL")
-    def test_what_ends_with_its_transaction_gets_a_warning_outside_of_one(self):
-        statements = ("SELECT 1 FROM pg_am WHERE pg_try_advisory_xact_lock(1) LIMIT 1", *QUIET["postgres"][:2],
+    def test_what_ends_with_its_transaction_is_refused_outside_of_one(self):
+        statements = ("SELECT 1 FROM pg_am WHERE pg_try_advisory_xact_lock(1) LIMIT 1", "SET LOCAL app.tenant = 'acme'",
+                      "SELECT set_config('app.user', lower('ADA'), true::boolean)",
                       "SELECT pg_advisory_xact_lock(1)")
         with Cluster(PROGRAM, "postgres", "".join(route(f"read{i}", text, block=False) for i, text in enumerate(statements))) as cluster:
             node = self.start(cluster, "poolSize: 1")
             for i in range(len(statements)):
-                self.assertLess(node.request(f"/read{i}")[0], 300)
-                cluster.until(lambda i=i: cluster.log().count("E0821") == i, "the warnings")
-
-    def test_a_temporary_table_of_sqlite_that_is_used_again_gets_a_warning(self):
-        with Cluster(PROGRAM, "sqlite", route("cart", "CREATE TEMP TABLE IF NOT EXISTS cart (n int)")) as cluster:
-            self.assertIn("E0817", warnings_of(cluster))
+                status, text = node.request(f"/read{i}")
+                self.assertEqual((status, "E0821" in text), (400, True) if i else (200, False), text)
 
 
 if __name__ == "__main__":

@@ -69,7 +69,7 @@ class Target:
         if not available(cls.kind):
             raise unittest.SkipTest("no server")
         cls.cluster = cls.enterClassContext(Cluster(PROGRAM, cls.kind, ROUTES))
-        cls.node = Node(cls.cluster, **{"drom.strict": "0.5"})
+        cls.node = Node(cls.cluster)
         cls.cluster.until(lambda: cls.node.request("/fixed", "1")[0], "the start")
 
     def table(self, columns=None):

@@ -215,7 +215,7 @@ def main():
     runs = [(kind,) for kind in options.store or filter(available, SERVERS)]
     with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor() as pool:  # each waits for leases much of its time
         try:
-            runs += [("postgres", released_program("0.5.0", folder))] * (("postgres",) in runs)
+            runs += [("postgres", released_program(folder))] * (("postgres",) in runs)
         except unittest.SkipTest as reason:
             print(f"skipped: {reason}")
         return 0 if all(list(pool.map(lambda arguments: run(options, *arguments), runs))) else 1

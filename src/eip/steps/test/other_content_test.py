@@ -16,10 +16,10 @@ ROUTES = """
 
 
 class OtherContent(unittest.TestCase):
-    def warnings_after(self, *contents, **properties):
+    def warnings_after(self, *contents):
         with Cluster(PROGRAM, "sqlite", ROUTES) as cluster:
             (folder := cluster.folder / "in").mkdir()
-            node = Node(cluster, **{"in": folder}, **properties)
+            node = Node(cluster, **{"in": folder})
             for content in contents:
                 (cluster.folder / "new").write_text(content)
                 (cluster.folder / "new").rename(folder / "orders")
@@ -31,8 +31,7 @@ class OtherContent(unittest.TestCase):
         self.assertEqual(self.warnings_after("one", "one"), 0)
 
     def test_other_content_gets_a_warning(self):
-        for properties in {"drom.strict": "0.4"}, {"drom.strict": "0.5", "drom.defaults": "0.5"}:
-            self.assertEqual(self.warnings_after("one", "two", **properties), 1)
+        self.assertEqual(self.warnings_after("one", "two"), 1)
 
 
 if __name__ == "__main__":

@@ -150,11 +150,10 @@ class FreeTds(unittest.TestCase):
                 ("EXEC enter 7", {"object_definition": row(text="EXEC sp_set_session_context 'tenant', 7")}, {}, True, 1),
                 ("EXEC sp_set_session_context N'tenant', 7, 1", {clears: error(15664)}, {}, True, 2),
                 ("SET CONTEXT_INFO 0x07", {}, {}, False, 2),
-                ("EXEC hidden 7", {}, {}, False, 1),
-                ("EXEC hidden 7", {}, {"resetSessions": "true"}, False, 2),
-                ("EXEC hidden 7", {}, {"cleanSessions": "true"}, False, 2),
-                ("EXEC plain 7", {"object_definition": row(text="SELECT 1")}, {"cleanSessions": "true"}, False, 1),
-                ("EXEC sp_set_session_context N'tenant', 7", {}, {"resetSessions": "false"}, False, 1)):
+                ("EXEC hidden 7", {}, {"cleanSessions": "false"}, False, 1),
+                ("EXEC hidden 7", {}, {}, False, 2),
+                ("EXEC plain 7", {"object_definition": row(text="SELECT 1")}, {}, False, 1),
+                ("EXEC sp_set_session_context N'tenant', 7", {}, {"cleanSessions": "false"}, False, 1)):
             with self.subTest(text, **options), server() as on:
                 on.answers = answers
                 log = self.log_of(on, (text, "SELECT 1"), **options)
