@@ -70,7 +70,8 @@ void print_answer(const Operation& operation, const Value& answer, bool json) {
   std::vector<std::vector<std::string>> table{{columns.begin(), columns.end()}};
   for (const Value& row : *answer.as_list()) {
     std::vector<std::string>& line = table.emplace_back();
-    for (const char* const column : columns) line.push_back(cell(*row.as_object(), column, 80));
+    for (const char* const column : columns)
+      line.push_back(operate::printable(operate::Answer(row)[column].text(), 80));
   }
   if (table.size() == 1)
     table[0].assign(1, types ? "no catalogue" : endpoints ? "no endpoints" : "no attempts");

@@ -1,6 +1,6 @@
 // Several versions of the routes on one service. Rows of drom_lease with bucket -3 say when each
 // definition and each target of a block first ran, and which sagas a process leaves to others.
-// Earlier releases ignore these rows. Event loop thread only.
+// Event loop thread only.
 #pragma once
 
 #include "saga/run/node.hpp"
