@@ -36,7 +36,7 @@ NOT_SENT: dict[str, tuple[str, ...]] = {
     "src/outbox/table/subscribers": ("\nDROP",),
     "src/saga/store/store": ("#{", " head", "BETWEEN 0 AND 1000"),
     # SQLite
-    "src/durable/bucket_owner": ("||",),
+    "src/sql/lease/": ("||",),
     "src/outbox/table/row_ids": ("AS INTEGER",),
     "src/saga/operate/work_lists": ("rowid",),
     "src/sql/relay_lock": ("pragma_",),
@@ -46,7 +46,7 @@ NOT_SENT: dict[str, tuple[str, ...]] = {
     "src/outbox/table/own_connection": ("payload_bytes",),
     "src/outbox/operate/work_pages": ("NOT NULL AND t.status",),
     "src/sql/dialect/table": ("IF NOT EXISTS",),
-    "src/sql/leases": ("SELECT l.bucket",),
+    "src/sql/lease/leases": ("SELECT l.bucket",),
     # Sent as calls with parameters, which the mock does not decode
     "src/sql/sqlserver/sqlserver_text": (" AS datetime)",),
     "src/sql/sqlserver/sqlserver_session": ("object_definition",),
