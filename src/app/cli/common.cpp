@@ -7,6 +7,7 @@
 #include <set>
 
 #include "app/threads_option.hpp"
+#include "base/text.hpp"
 #include "config/properties.hpp"
 #include "config/suggest.hpp"
 #include "observe/spd_log.hpp"
@@ -53,8 +54,22 @@ class AskedProperties final : public PropertySource, public PropertyList {
   mutable std::set<std::string, std::less<>> asked_;
 };
 
+// Problems of the files are printed at every log level, in the format of the log.
+void report(const FileOptions& options, LogLevel level, std::string_view text) {
+  if (options.log_format == "json")
+    make_log(level, LogFormat::json)->write(level, "drom", trimmed(text));
+  else
+    std::fwrite(text.data(), 1, text.size(), stderr);
+}
+
+void report(const FileOptions& options, const Diagnostics& problems) {
+  if (const std::string text = problems.render(); !text.empty())
+    report(options, problems.has_errors() ? LogLevel::error : LogLevel::warn, text);
+}
+
 // A -D without effect is a typing error, or meant for another file.
-void warn_of_unused(const Defines& defines, const std::set<std::string, std::less<>>& asked,
+void warn_of_unused(const FileOptions& options, const Defines& defines,
+                    const std::set<std::string, std::less<>>& asked,
                     const std::vector<std::string>& files) {
   std::string texts;  // ${properties:name} is only requested at run time
   for (const std::string& file : files) texts += file::read_text(file).value_or("");
@@ -64,8 +79,8 @@ void warn_of_unused(const Defines& defines, const std::set<std::string, std::les
     if (asked.contains(name) || texts.find(name) != std::string::npos) continue;
     const std::vector<std::string> known(asked.begin(), asked.end());
     const std::string hint = near_candidate(name, known) ? "; " + did_you_mean(name, known) : "";
-    std::fprintf(stderr, "warning: -D %s: no file asks for this property%s\n", name.c_str(),
-                 hint.c_str());
+    report(options, LogLevel::warn,
+           "warning: -D " + name + ": no file asks for this property" + hint + "\n");
   }
 }
 
@@ -130,15 +145,15 @@ std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine
   auto app = std::make_unique<App>(std::move(engine_options));
   if (loading.prepare) loading.prepare(*app);
   bool fine = !problems.has_errors();
-  print_problems(problems);
+  report(options, problems);
   for (const std::string& file : files) {
     const bool read = app->load(file);
     fine = fine && read;
   }
   // Build even after an invalid file, so that all errors are reported at once.
   const bool built = app->build();
-  if (!loading.keeps_errors) print_problems(app->engine().diagnostics());
-  warn_of_unused(inputs.defines, properties->loaded(), files);
+  if (!loading.keeps_errors) report(options, app->engine().diagnostics());
+  warn_of_unused(options, inputs.defines, properties->loaded(), files);
   if (fine && built) return app;
   exit_code = kConfig;
   return loading.keeps_errors ? std::move(app) : nullptr;
