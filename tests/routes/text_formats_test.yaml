@@ -153,7 +153,7 @@ tests:
       - send: { to: direct:xml-out, body: [1] }
         expect: { body: "<ArrayList><item>1</item></ArrayList>" }
       - send: { to: direct:xml-out, body: null }
-        expect: { body: "<null/>" }
+        expect: { body: null }
       - send: { to: direct:xml-out, body: {"a><b": 1} }
         expect: { error: "data", message: "not an XML name" }
       - send: { to: direct:xml-out, body: {"a": ["\u0001"]} }

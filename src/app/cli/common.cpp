@@ -7,7 +7,7 @@
 #include <set>
 
 #include "app/threads_option.hpp"
-#include "base/text.hpp"
+#include "config/option_value.hpp"
 #include "config/properties.hpp"
 #include "config/suggest.hpp"
 #include "observe/spd_log.hpp"

@@ -51,7 +51,7 @@ inline: |
       uri: direct:later
       steps:
         - transacted: {}
-        - to: "seda:q?durable=true&delay=${header.in}&key=${header.k}"
+        - to: "seda:q?durable=true&delay=${header.in ?: 0}&key=${header.k ?: null}"
         - to: mock:inside
   - from: { uri: "direct:set", steps: [to: "seda:q?durable=true&delay=2d&timerKey=${header.k}"] }
   - from: { uri: "direct:cancel", steps: [to: "seda:q?durable=true&operation=cancel&timerKey=${header.k}"] }
@@ -235,7 +235,7 @@ tests:
       - { send: { to: direct:cancel, headers: { k: 3 } }, expect: { headers: { CamelTimerCancelled: true } } }
       - advance: 3d
       - { send: { to: direct:cancel, headers: { k: 1 } }, expect: { headers: { CamelTimerCancelled: false } } }
-      - { send: { to: direct:set }, expect: { error: data, message: timerKey } }
+      - { send: { to: direct:set }, expect: { error: data, message: "key is missing" } }
     expect: { mocks: { out: { bodies: [kept, new] } } }
   - name: a failed message holds its key back until it is dead
     mocks: { risky: { failNext: 2, error: data } }

@@ -16,17 +16,10 @@ namespace {
 
 using FormatPtr = std::unique_ptr<DataFormat>;
 
-// What becomes of the format's Content-Type.
-enum class Typing : uint8_t {
-  lasting,   // as in Camel
-  for_body,  // a later list or object goes as JSON
-  none,
-};
-
 class Marshal final : public Processor {
  public:
-  Marshal(FormatPtr format, bool allow_null, Typing typing)
-      : format_(std::move(format)), allow_null_(allow_null), typing_(typing) {}
+  Marshal(FormatPtr format, bool allow_null, bool sets_type)
+      : format_(std::move(format)), allow_null_(allow_null), sets_type_(sets_type) {}
   bool takes_streams() const override { return format_->traits().writes_in_parts; }
   void run(Batch& batch, Scope&) override {
     for (Exchange& exchange : batch) {
@@ -43,16 +36,16 @@ class Marshal final : public Processor {
         continue;
       }
       const std::string_view type = format_->content_type();
-      if (type.empty() || typing_ == Typing::none) continue;
+      if (type.empty() || !sets_type_) continue;
       message.headers.set("Content-Type", type);
-      if (typing_ == Typing::for_body) note_marshalled_type(exchange, type);
+      if (type != kTypeOfJson) note_marshalled_type(exchange, type);
     }
   }
 
  private:
   FormatPtr format_;
   bool allow_null_;
-  Typing typing_;
+  bool sets_type_;
 };
 
 // A body that cannot be read stays as it was: the error handler gets the original bytes.
@@ -149,11 +142,10 @@ FormatPtr make_format(const StepSpec& spec, BuildContext& context) {
   return format->make(clause_config(format->spec(), clause, context), context);
 }
 
-// A route that writes a CSV file and then answers with an object must not label that as CSV.
-// Only the types that Camel sets too outlast their body.
-Typing typing_of(const StepSpec& spec, const Config& config, BuildContext& context) {
-  if (context.registry().format(spec.clauses.front().name)->type_lasts) return Typing::lasting;
-  return config.has("variableReceive") ? Typing::none : Typing::for_body;
+// If the result goes to a variable, only the formats that set their type in Camel do so.
+bool sets_type(const StepSpec& spec, const Config& config, BuildContext& context) {
+  return !config.has("variableReceive") ||
+         context.registry().format(spec.clauses.front().name)->type_lasts;
 }
 
 template <Conversion conversion>
@@ -164,7 +156,7 @@ Step make_step(const StepSpec& spec, const Config& config, BuildContext& context
   std::unique_ptr<Processor> plain;
   if constexpr (conversion == Conversion::marshal) {
     plain = std::make_unique<Marshal>(std::move(format), config.flag("allowNullBody"),
-                                      typing_of(spec, config, context));
+                                      sets_type(spec, config, context));
     // A source streams a large body only for a route that can take it in pieces.
     if (plain->takes_streams()) RouteGraph::current(context).downstream.splits_stream = true;
   } else {

@@ -55,6 +55,7 @@ inline: |
         uri: direct:outer
         steps:
           - transacted: { steps: [to: "direct:store"] }
+  - from: { uri: "direct:alone", steps: [to: "direct:store"] }
 tests:
   - name: each attempt is a transaction of its own
     mocks: { check: { failNext: 2 } }

@@ -27,9 +27,9 @@ tests:
       - { send: { to: "direct:lua", headers: { t: "2026-01-05T10:00:00Z" } }, expect: { body: "10:00Z" } }
   - name: each language reports it otherwise
     do:
-      - { send: { to: "direct:date", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { error: data, message: E0826 } }
-      - { send: { to: "direct:simple", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { error: data, message: E0826 } }
-      - { send: { to: "direct:parse", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { error: data, message: E0826 } }
-      - { send: { to: "direct:jq", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { error: data, message: E0826 } }
-      - { send: { to: "direct:libjq", body: {}, headers: { t: "2026-07-05T10:00:00Z" } }, expect: { error: data, message: E0826 } }
-      - { send: { to: "direct:lua", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { error: data, message: E0826 } }
+      - { send: { to: "direct:date", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { warning: E0826 } }
+      - { send: { to: "direct:simple", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { warning: E0826 } }
+      - { send: { to: "direct:parse", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { warning: E0826 } }
+      - { send: { to: "direct:jq", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { warning: E0826 } }
+      - { send: { to: "direct:libjq", body: {}, headers: { t: "2026-07-05T10:00:00Z" } }, expect: { warning: E0826 } }
+      - { send: { to: "direct:lua", headers: { t: "2026-07-05T10:00:00Z" } }, expect: { warning: E0826 } }

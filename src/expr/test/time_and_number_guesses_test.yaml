@@ -20,17 +20,17 @@ tests:
   - name: a CloudEvent has a valid time, and no attribute for a null header
     do:
       - send: { to: "direct:event", headers: { CamelCloudEventTime: 1772717400000 } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:event", headers: { CamelCloudEventTime: "2026-03-05T13:30:00Z", CamelCloudEventSubject: null } }
         expect: { body: ["2026-03-05T13:30:00Z", null] }
   - name: a number that is hardly milliseconds is reported
     do:
       - send: { to: "direct:day", headers: { t: "1796040000" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:day", headers: { t: 20260305 } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:day", headers: { t: "20260305101500" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:day", headers: { t: 1796040000000 } }
         expect: { body: 30.11.2026 }
       - send: { to: "direct:day", headers: { t: 0 } }
@@ -42,11 +42,11 @@ tests:
   - name: a missing offset is reported where the result depends on it
     do:
       - send: { to: "direct:paris", headers: { t: "2026-03-05 23:30" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:offset", headers: { t: "2026-03-05 23:30" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:lima", headers: { t: "2026-03-05" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:paris", headers: { t: "2026-03-05" } }
         expect: { body: 05.03.2026 }
       - send: { to: "direct:day", headers: { t: "2026-03-05 23:30" } }
@@ -54,7 +54,7 @@ tests:
   - name: an offset that is dropped is reported
     do:
       - send: { to: "direct:day", headers: { t: "2026-03-05T00:30+01:00" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:paris", headers: { t: "2026-03-05T00:30+01:00" } }
         expect: { body: 05.03.2026 }
       - send: { to: "direct:offset", headers: { t: "2026-03-05T00:30+01:00" } }
@@ -64,17 +64,17 @@ tests:
   - name: a due time with an unclear zone or unit is reported
     do:
       - send: { to: "direct:delay", headers: { t: "2026-03-05T08:00" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:queue", headers: { t: "2026-03-05T08:00" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:outbox", headers: { t: "2026-03-05T08:00" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:saga", headers: { t: "2026-03-05T08:00" } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:queue", headers: { t: 20260305 } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:queue", headers: { t: 1650000001 } }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
   - name: a clear due time is taken
     do:
       - send: { to: "direct:queue", body: "ok", headers: { t: "2026-03-05T08:00Z" } }
@@ -90,12 +90,12 @@ tests:
   - name: dropped digits are reported
     do:
       - send: { to: "direct:average", body: [1, 2] }
-        expect: { error: data, message: E0809 }
+        expect: { warning: E0809 }
       - send: { to: "direct:average", body: [1, 3] }
         expect: { body: 2 }
       - send: { to: "direct:mean", body: [1, 2] }
         expect: { body: 1.50 }
       - send: { to: "direct:floor", body: "0.99999999999999999999" }
-        expect: { error: data, message: E0809 }
+        expect: { warning: E0809 }
       - send: { to: "direct:floor", body: "2.0" }
         expect: { body: 2 }

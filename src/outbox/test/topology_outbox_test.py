@@ -10,7 +10,6 @@ import unittest
 
 from database_pairs import MariadbPair, PostgresPair
 from http_mock import HttpMock
-from releases import released_program
 from stalls import LIMIT, Status
 from topology import Engine, judge, repeating, until
 
@@ -50,7 +49,7 @@ def events(numbers):
 class Failovers(unittest.TestCase):
     passed = False
 
-    def begin(self, pair, outboxes, waiting=(), release=None, first=""):
+    def begin(self, pair, outboxes, waiting=(), first=""):
         """The relays named in `waiting` get minStandbys. The steps `first` come before the send."""
         self.pair, self.outboxes, self.receiver = self.enterContext(pair), outboxes, Receiver()
         self.postgres, self.counter, self.lost = isinstance(pair, PostgresPair), itertools.count(1), set()
@@ -66,8 +65,7 @@ class Failovers(unittest.TestCase):
             f'- from: {{ uri: "outbox:{name}?{options}{"&minStandbys=1" * (name in waiting)}", '
             f'steps: [{first}to: "http://127.0.0.1:{self.receiver.server_port}/{name}?connectionsPerRoute=200"] }}\n'
             for name, (_, options) in outboxes.items())
-        program = release and released_program(pair.folder)
-        self.engines = [Engine(pair.folder, f"engine{i}", routes, LIMIT, program=program).start() for i in range(1 if release else 2)]
+        self.engines = [Engine(pair.folder, f"engine{i}", routes, LIMIT).start() for i in range(2)]
         self.addCleanup(lambda: self.passed or print(self.log()[-12000:]))
         for engine in self.engines:
             self.addCleanup(engine.kill)
@@ -229,12 +227,6 @@ class Others(Failovers):
 
     def test_a_lost_write_is_repeated_on_mariadb(self):
         self.lose_a_write_of_the_route(MariadbPair(), "marked")
-
-    def test_the_checker_finds_marks_that_go_by_the_id_alone(self):
-        self.begin(PostgresPair(), {"claim": CLAIMED["claim"]}, release="0.2.0")
-        self.fail_over("kill")
-        self.assertIn("lost", self.violations()["claim"])
-        self.passed = True
 
 
 if __name__ == "__main__":

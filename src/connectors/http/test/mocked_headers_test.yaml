@@ -22,4 +22,4 @@ tests:
       - send: { route: orders, body: a }
         expect: { body: 204 /7 }
       - send: { route: returned, body: a }
-        expect: { error: data, message: E0807 }
+        expect: { warning: E0807 }

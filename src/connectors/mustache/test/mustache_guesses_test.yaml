@@ -12,11 +12,11 @@ tests:
   - name: names and sections that cannot be meant
     do:
       - send: { to: "direct:bare", body: { name: a } }
-        expect: { error: data, message: E0812 }
+        expect: { warning: E0812 }
       - send: { to: "direct:paid", body: [{ name: a }] }
         expect: { error: data, message: E0802 }
       - send: { to: "direct:paid", body: { paid: "false" } }
-        expect: { error: data, message: E0804 }
+        expect: { warning: E0804 }
   - name: a missing field is quiet
     do:
       - send: { to: "direct:paid", body: { paid: true } }

@@ -22,7 +22,7 @@ inline: |
       steps:
         - setBody: { simple: "${exchangeProperty.SagaVariables?[ticket]}" }
         - to: mock:close
-        - log: "without ${variable.ticket}"
+        - log: "also ${variable.ticket}"
   - from: { uri: "direct:signal", steps: [toD: "saga:signal?name=order&event=${header.event}&correlation=one"] }
   - from: { uri: "direct:freed", steps: [to: "saga:signal?name=order&event=freed&item=${body}&correlation=one"] }
   - from: { uri: "direct:kept", steps: [to: "saga:signal?name=order&event=kept&item=${body}&correlation=one"] }
@@ -89,7 +89,7 @@ tests:
       - { send: { to: "direct:status" }, expect: { headers: { SagaStatus: compensated } } }
     expect:
       mocks: { free: { bodies: [b, a] }, close: { bodies: [T-7] } }
-      log: ["drops 1 signal for 'paid'", "the variable 'ticket' is not set here"]
+      log: ["drops 1 signal for 'paid'", "also T-7"]
   - name: without a reply the compensation is repeated, and then given up
     do:
       - send: { to: "direct:order", body: a }

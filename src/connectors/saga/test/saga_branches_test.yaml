@@ -123,7 +123,7 @@ inline: |
   - from: { uri: "direct:sent", steps: [to: "sql:SELECT count(*) FROM sent?outputType=SelectOne"] }
   - from: { uri: "direct:many", steps: [setBody: { simple: "${range(0,10001)}" }, to: "direct:outer"] }
   - from: { uri: "direct:item", steps: [to: "saga:signal?name=each&event=ok&correlation=one&item=${header.item}"] }
-  - from: { uri: "direct:signal", steps: [toD: "saga:signal?name=both&event=${header.event}&correlation=one&messageId=m${body}"] }
+  - from: { uri: "direct:signal", steps: [toD: "saga:signal?name=both&event=${header.event}&correlation=one&messageId=m${body ?: ''}"] }
   - from: { uri: "direct:status", steps: [toD: "saga:status?name=${body}&correlation=one"] }
   - from: { uri: "direct:rollback", steps: [transacted: {}, to: "direct:signal", rollback: { markRollbackOnly: true }] }
 tests:

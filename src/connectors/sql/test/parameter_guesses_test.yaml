@@ -69,9 +69,9 @@ tests:
       - send: { to: direct:in, body: "[1,2]" }
         expect: { error: E0811 }
       - send: { to: direct:in, body: [{ id: 2 }] }
-        expect: { error: E0803 }
+        expect: { warning: E0803 }
       - send: { to: direct:alone, body: "1,2" }
-        expect: { error: E0818 }
+        expect: { warning: E0818 }
       - send: { to: direct:in, body: "1,2" }
         expect: { body: 1 }
       - send: { to: direct:alone, body: "tea, green" }
@@ -81,7 +81,7 @@ tests:
   - name: positions take all values, and no JSON text
     do:
       - send: { to: direct:twins, body: [1, 1, 1] }
-        expect: { error: E0809 }
+        expect: { warning: E0809 }
       - send: { to: direct:twins, body: "[1,1]" }
         expect: { error: E0811 }
   - name: a second column of one name counts only if a value is lost

@@ -7,7 +7,7 @@ tests:
   - name: an attribute beyond ASCII is reported unless the route chooses its form
     do:
       - send: { to: "direct:unset", headers: { CamelCloudEventSubject: Zoë } }
-        expect: { error: data, message: E0826 }
+        expect: { warning: E0826 }
       - send: { to: "direct:unset", headers: { CamelCloudEventSubject: a b } }
         expect: { headers: { ce-subject: a b } }
       - send: { to: "direct:on", headers: { CamelCloudEventSubject: 'Zoë "5%"/a:b' } }

@@ -20,7 +20,7 @@ inline: |
       steps:
         - resequence: { header: k, streamConfig: { capacity: 2 }, steps: [to: "mock:out"] }
 tests:
-  - name: a full batch leaves sorted, numbers before texts, without duplicates
+  - name: a full batch leaves sorted, numbers before texts, with both messages of one position
     do:
       - send: { to: direct:batch, body: c, headers: { k: 1a } }
       - send: { to: direct:batch, body: b, headers: { k: "10" } }
@@ -28,7 +28,7 @@ tests:
       - send: { to: direct:batch, body: a, headers: { k: 9.5 } }
       - send: { to: direct:batch, body: later, headers: { k: 1 } }
       - advance: 1ms
-    expect: { mocks: { out: { bodies: [a, b, c] } } }
+    expect: { mocks: { out: { bodies: [a, b, x, c] } } }
   - name: each message restarts the timeout of a batch
     do:
       - send: { to: direct:batch, body: c, headers: { k: 3 } }

@@ -15,8 +15,10 @@ tests:
     do:
       - send: { to: direct:slip, body: x, headers: { way: "direct:stamp, direct:last, direct:stamp" } }
         expect: { body: "x direct://stamp direct://stamp" }
-  - name: an empty slip does nothing
-    do: [send: { to: direct:slip, body: x }]
+  - name: an empty slip does nothing, and a missing one fails
+    do:
+      - send: { to: direct:slip, body: x, headers: { way: "" } }
+      - { send: { to: direct:slip, body: y }, expect: { error: E0801 } }
     expect: { mocks: { end: { bodies: [x] } } }
   - name: a redelivery does not visit earlier endpoints again
     mocks: { b: { failNext: 1, error: transient } }

@@ -117,7 +117,7 @@ inline: |
       from:
         uri: seda:end
         steps:
-          - delay: { header: wait }
+          - delay: { simple: "${header.wait ?: 0}" }
           - toD: saga:${body}
   - route:
       id: late

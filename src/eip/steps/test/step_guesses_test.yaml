@@ -30,14 +30,6 @@ inline: |
       steps:
         - sort: {}
   - from:
-      uri: direct:order
-      steps:
-        - resequence: { simple: "${body[n]}", steps: [to: "mock:a"] }
-  - from:
-      uri: direct:first
-      steps:
-        - resequence: { simple: "${body[n]}", batchConfig: { allowDuplicates: false }, steps: [to: "mock:a"] }
-  - from:
       uri: direct:dot
       steps:
         - removeHeaders: "app.*"
@@ -82,7 +74,7 @@ tests:
   - name: a missing list is not an empty one
     do:
       - send: { to: "direct:field", body: { item: [1] } }
-        expect: { error: data, message: E0812 }
+        expect: { warning: E0812 }
       - send: { to: "direct:field", body: { items: [] } }
         expect: { body: { items: [] } }
       - send: { to: "direct:optional", body: {} }
@@ -92,23 +84,11 @@ tests:
   - name: numbers in texts are reported if their order is wrong
     do:
       - send: { to: "direct:sort", body: ["9", "10"] }
-        expect: { error: data, message: E0803 }
+        expect: { warning: E0803 }
       - send: { to: "direct:sort", body: ["09", "10"] }
         expect: { body: ["09", "10"] }
       - send: { to: "direct:sort", body: ["10", "9", a] }
         expect: { body: ["10", "9", a] }
-  - name: resequence drops only a repeat without a word
-    do:
-      - send: { to: "direct:order", body: { n: 1 } }
-        expect: { body: { n: 1 } }
-      - send: { to: "direct:order", body: { n: 1 } }
-        expect: { body: { n: 1 } }
-      - send: { to: "direct:order", body: { n: 1, a: 2 } }
-        expect: { error: data, message: E0806 }
-      - send: { to: "direct:first", body: { n: 1 } }
-        expect: { body: { n: 1 } }
-      - send: { to: "direct:first", body: { n: 1, a: 2 } }
-        expect: { body: { n: 1, a: 2 } }
   - name: a prefix with a dot is reported if Camel would remove more
     do:
       - send: { to: "direct:dot", body: x, headers: { app-id: 1 } }

@@ -12,15 +12,15 @@ tests:
   - name: zero as a condition is reported
     do:
       - send: { to: "direct:condition", body: {"n": 0} }
-        expect: { error: data, message: E0804 }
+        expect: { warning: E0804 }
       - send: { to: "direct:condition", body: {"n": 1} }
         expect: { body: { n: 1 } }
   - name: a missing or dropped result is reported
     do:
       - send: { to: "direct:forgotten", body: {"n": 1} }
-        expect: { error: data, message: E0821 }
+        expect: { warning: E0821 }
       - send: { to: "direct:dropped", body: {"n": 1} }
-        expect: { error: data, message: E0821 }
+        expect: { warning: E0821 }
       - send: { to: "direct:asserted", body: {"n": 1} }
         expect: { body: { n: 1 } }
   - name: a field of a list is reported
@@ -34,10 +34,10 @@ tests:
   - name: milliseconds in os.date are reported, also inside pcall
     do:
       - send: { to: "direct:date", body: 1796040000000 }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:date", body: 1796040000 }
         expect: { body: "2026-11-30" }
       - send: { to: "direct:child", body: 1796040000000 }
-        expect: { error: data, message: E0805 }
+        expect: { warning: E0805 }
       - send: { to: "direct:child", body: 1796040000 }
         expect: { body: "2026-11-30" }

@@ -44,9 +44,9 @@ tests:
   - name: a name without the namespace of the document
     do:
       - send: { to: "direct:split", body: '<o xmlns="urn:o"><i>1</i></o>' }
-        expect: { error: data, message: E0812 }
+        expect: { warning: E0812 }
       - send: { to: "direct:value", body: '<o xmlns="urn:o"><i>1</i></o>' }
-        expect: { error: data, message: E0812 }
+        expect: { warning: E0812 }
       - send: { to: "direct:prefix", body: '<o xmlns="urn:o"><i>1</i></o>' }
         expect: { body: "1" }
       - send: { to: "direct:local", body: '<o xmlns="urn:o"><i>1</i></o>' }
@@ -56,7 +56,7 @@ tests:
   - name: the text false as a condition
     do:
       - send: { to: "direct:paid", body: "<o><paid>false</paid></o>" }
-        expect: { error: data, message: E0804 }
+        expect: { warning: E0804 }
       - send: { to: "direct:paid", body: "<o><paid>true</paid></o>" }
         expect: { body: passed }
       - send: { to: "direct:exists", body: "<o><paid>false</paid></o>" }
@@ -66,7 +66,7 @@ tests:
   - name: a text that is no number
     do:
       - send: { to: "direct:large", body: "<o><sum>$5,000</sum></o>" }
-        expect: { error: data, message: E0803 }
+        expect: { warning: E0803 }
       - send: { to: "direct:digits", body: "<o><sum>$5,000</sum></o>" }
         expect: { body: passed }
       - send: { to: "direct:large", body: "<o><sum> 5 </sum></o>" }
@@ -74,4 +74,4 @@ tests:
       - send: { to: "direct:large", body: "<o><sum/></o>" }
         expect: { body: "<o><sum/></o>" }
       - send: { to: "direct:total", body: '<o><i n="1,5"/></o>' }
-        expect: { error: data, message: E0803 }
+        expect: { warning: E0803 }
