@@ -99,17 +99,18 @@ const Guesses::Region& Guesses::region_at(const Location& where) const {
 
 void Guesses::judge(Diagnostics& problems) const {
   for (Diagnostic& problem : problems.take_items()) {
-    // CODE#case
+    // CODE#case#advice
     const std::string written = problem.code;
-    std::string_view case_name = written;
-    problem.code = take_field(case_name, '#');
+    std::string_view advice = written;
+    problem.code = take_field(advice, '#');
+    const std::string_view case_name = take_field(advice, '#');
     // The warning of a week's year is older than its rule.
     const bool week_year = problem.code == "E0214";
     if (const std::optional<size_t> index =
             rule_index(week_year ? rule_of(Guess::unclear_time).code : problem.code)) {
       const Hazard hazard(static_cast<Guess>(*index), case_name);
       if (suppresses(region_at(problem.where).suppressed, hazard)) continue;
-      problem.severity = Severity::error;
+      if (advice.empty()) problem.severity = Severity::error;
       if (problem.where.file && !week_year) problem.hint = with_suppression(problem.hint, hazard);
     }
     problems.add(std::move(problem));

@@ -3,6 +3,7 @@
 
 #include <set>
 #include <string>
+#include <utility>
 
 #include "drom/config/config.hpp"
 
@@ -10,9 +11,9 @@ namespace drom {
 
 class SlowWays {
  public:
-  SlowWays() { current() = this; }
+  SlowWays() : outer_(std::exchange(current(), this)) {}
   SlowWays(const SlowWays&) = delete;
-  ~SlowWays() { current() = nullptr; }
+  ~SlowWays() { current() = outer_; }
 
   static void compiling(const Location& where) {
     if (current()) current()->place_ = where.text();
@@ -32,6 +33,7 @@ class SlowWays {
     return one;
   }
 
+    SlowWays* outer_;
   std::string place_;
   std::set<std::string> seen_;
 };

@@ -47,8 +47,9 @@ bool is_guess_code(std::string_view type) {
 // Guesses::judge takes it apart.
 std::string code_of(const Hazard& hazard) {
   std::string out(rule_of(hazard.rule).code);
-  if (hazard.name.empty()) return out;
-  return out + "#" + std::string(hazard.name);
+    if (hazard.name.empty()) return out;
+  out += "#" + std::string(hazard.name);
+  return hazard.certainty == Certainty::uncertain ? out + "#advice" : out;
 }
 
 Result<void> guessed(const EvalScope& scope, const Hazard& hazard, std::string_view what,

@@ -31,7 +31,9 @@ bool SourceFailures::failed(int64_t id, const Error* error) {
   const bool backs_off = verdict.counts && error->reason == ErrorReason::unknown;
   if (verdict.awaits || backs_off) state.due = now + verdict.delay;
   // A message with an unknown error lets the others go first, since they decide.
-  const bool refused = error->kind == ErrorKind::rejected && !verdict.counts;
+  // So does one with a doubtful refusal, which a route reports as transient. A 5xx is no refusal.
+  const bool doubted = error->blame == Blame::suspect && error->status < 500;
+  const bool refused = (error->kind == ErrorKind::rejected || doubted) && !verdict.counts;
   if ((refused || error->reason == ErrorReason::unknown) && !error->retry_after) ++state.waits;
   if (!error->retry_after) return verdict.give_up;
   state.due = now + std::min(*error->retry_after, rules.retry_after_max);

@@ -5,6 +5,8 @@
 #   is       tags for the limits below; a recipe's name is a tag too
 #   parts    what it appends to the body for each part; calls: how often it runs what it encloses
 #
+# Dead letters behind a relay and a `stop` in a saga's action are refused unless they are accepted, so these recipes accept them.
+#
 # Targets of `model:`: out gets the faults, dead is the dead letter place, undo a compensation. A store that
 # gives a new id at each write tells fresh*. Headers named site* tell the calls for one body apart.
 
@@ -59,6 +61,7 @@ sources:
             - to: outbox:in
       - from:
           uri: outbox:in?maximumAttempts=3
+          suppressWarnings: unsafe-combination/outage-dead-letters
           steps:
             - INNER
   subscriber:
@@ -71,6 +74,7 @@ sources:
             - to: outbox:in
       - from:
           uri: outbox:in?subscriber=one&maximumAttempts=3
+          suppressWarnings: unsafe-combination/outage-dead-letters
           steps:
             - INNER
   durable_queue:
@@ -164,12 +168,13 @@ blocks:
     routes: |
       - from:
           uri: outbox:sends?maximumAttempts=3
+          suppressWarnings: unsafe-combination/outage-dead-letters
           steps:
             - sendCaptured: {}
   inbox:
     is: [unit, deduplicates]
     steps: |
-      - setHeader: { name: effect, simple: "${body}${header.siteBranch}${header.siteRound}" }
+      - setHeader: { name: effect, simple: "${body}${header.siteBranch ?: ''}${header.siteRound ?: ''}" }
       - transacted:
           steps:
             - idempotentConsumer:
@@ -185,7 +190,7 @@ blocks:
     is: [deduplicates]
     steps: |
       - idempotentConsumer:
-          simple: "${body}${header.siteBranch}${header.siteRound}"
+          simple: "${body}${header.siteBranch ?: ''}${header.siteRound ?: ''}"
           idempotentRepository: keys
           eager: false
           steps:
@@ -254,7 +259,7 @@ blocks:
       - choice:
           when:
             - simple: "${body} == 'never'"
-              steps: [{ stop: {} }]
+              steps: [{ stop: { suppressWarnings: no-effect } }]
           otherwise:
             steps:
               - filter:
@@ -392,7 +397,7 @@ blocks:
     steps: |
       - saga:
           name: order
-          correlation: { simple: "${body}${header.siteBranch}${header.siteRound}" }
+          correlation: { simple: "${body}${header.siteBranch ?: ''}${header.siteRound ?: ''}" }
           steps:
             - sagaStep: { name: reserve, compensation: "model:undo" }
             - sagaWait: { name: pause, timeout: 100ms, onTimeout: continue }
@@ -409,7 +414,7 @@ blocks:
     steps: |
       - saga:
           name: trip
-          correlation: { simple: "${body}${header.siteBranch}${header.siteRound}" }
+          correlation: { simple: "${body}${header.siteBranch ?: ''}${header.siteRound ?: ''}" }
           steps:
             - sagaStep: { name: reserve, compensation: "model:undo" }
             - multicast:
@@ -544,7 +549,7 @@ steps:
     steps: |
       - filter:
           simple: "${body} == '{{bad}}' || ${body} == '{{bad}}.x'"
-          steps: [{ to: model:dead }, { stop: {} }]
+          steps: [{ to: model:dead }, { stop: { suppressWarnings: no-effect } }]
 
 handlers:
   default_handler: {}
@@ -603,6 +608,7 @@ targets:
     routes: |
       - from:
           uri: outbox:out?maximumAttempts=3
+          suppressWarnings: unsafe-combination/outage-dead-letters
           steps:
             - to: model:out?broker=true
   two_calls:
@@ -632,6 +638,7 @@ targets:
     routes: |
       - from:
           uri: outbox:out?maximumAttempts=3
+          suppressWarnings: unsafe-combination/outage-dead-letters
           steps:
             - to: model:out?broker=true
   two_events:
@@ -646,6 +653,7 @@ targets:
     routes: |
       - from:
           uri: outbox:out?maximumAttempts=3
+          suppressWarnings: unsafe-combination/outage-dead-letters
           steps:
             - to: model:out
   timer:

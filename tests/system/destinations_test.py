@@ -31,8 +31,7 @@ CAPTURED = """- transacted: {}
     otherwise: { steps: [ { to: "webhook:http://127.0.0.1:%(port)s/fit?allowPrivateAddresses=true" } ] }"""
 HANDLER = """
 - errorHandler:
-    deadLetterChannel:
-      deadLetterUri: log:dead
+    defaultErrorHandler:
       redeliveryPolicy: { maximumRedeliveries: 1, redeliveryDelay: 10m, maximumRedeliveryDelay: 10m }"""
 BAD = [f"bad{key}-{number}" for number in range(3) for key in range(40)]
 FIT = [f"fit{key}-{number}" for number in range(3) for key in range(10)]

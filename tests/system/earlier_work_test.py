@@ -1,8 +1,10 @@
 """Work that the last release has stored without the settings of its manual goes on. Argument: the program `drom`."""
 import json
+import sqlite3
 import subprocess
 import sys
 import unittest
+from contextlib import closing
 from pathlib import Path
 
 from http_mock import HttpMock
@@ -48,8 +50,8 @@ SENDS = BEANS + """
       - transacted:
           steps:
             - to: "sql:SELECT 1?noop=true"
-            - to: "{{partner}}/all?httpMethod=POST"
-            - to: "{{partner}}/none?httpMethod=POST&forwardHeaders=none"
+            - to: "{{partner}}/all?httpMethod=POST&exchangePattern=InOnly"
+            - to: "{{partner}}/none?httpMethod=POST&exchangePattern=InOnly&forwardHeaders=none"
 """
 
 
@@ -75,7 +77,8 @@ class EarlierWork(unittest.TestCase):
         return subprocess.check_output([PROGRAM, "saga", *words, "--url", self.folder / "t.db"], text=True, timeout=TIMEOUT_S)
 
     def statuses(self):
-        return {one["correlation"]: one["status"] for one in map(json.loads, self.saga("list", "--all", "--json").splitlines())}
+        with closing(sqlite3.connect(self.folder / "t.db", timeout=TIMEOUT_S)) as database:
+            return dict(database.execute("SELECT correlation, status FROM drom_saga"))
 
     def test_a_new_refusal_parks_a_stored_saga_and_compensates_a_new_one(self):
         def begin(service, name, by):

@@ -82,7 +82,10 @@ class Settings(Project):
     def test_a_project_with_settings_of_the_last_release_runs_with_a_warning(self):
         names = {"drom.defaults", "drom.strict", "drom.handlerScope", "drom.https.port", "Drom.fastPaths"}
         self.assertEqual(self.unknown(names), names)
-        self.assertIn("did you mean 'drom.http.port'", self.drom("validate", "."))
+                self.assertIn("did you mean 'drom.http.port'", self.drom("validate", "."))
+        lines = self.drom("run", ".", "--max-seconds", "1", "--log-format", "json").splitlines()
+        self.assertIn("drom.strict has no effect", "".join(json.loads(line)["message"] for line in lines))
+
 
 
 class Handlers(Project):
@@ -165,9 +168,9 @@ class Guesses(Project):
         service.until_match(r"warning +\[sort\] E0803")
         self.check([self.SORT], (self.SKUS, {"body": self.SKUS[::-1], "warning": "E0803"}))
         self.check([limit], ({"total": "$5000"}, {"error": "data", "message": "E0803"}))
-        for step, body, code, text in (self.SORT, self.SKUS, 0, "warning[E0803]"), (limit, {"total": "$5"}, 78, "any fault: E0803"):
+        for step, body, code, text in (self.SORT, self.SKUS, 0, "warning: [E0803]"), (limit, {"total": "$5"}, 78, "any fault: E0803"):
             self.write(routes=route("sort", step, "to: 'http://127.0.0.1:9/a'", source="platform-http:/"))
-            self.assertIn(text, self.drom("prove", ".", "--only", "none", "--body", json.dumps(body), code=code))
+            self.assertIn(text, self.drom("prove", ".", "--no-cure", "--body", json.dumps(body), code=code))
 
     def test_a_test_can_expect_and_forbid_a_warning(self):
         warned, quiet = (self.SKUS, {"warning": "E0803"}), (self.SKUS[:1], {"headers": {}})
@@ -193,7 +196,7 @@ class Guesses(Project):
     def test_a_case_is_suppressed_alone_and_by_its_rule(self):
         step = "setBody: { jq: '[(.a | sort), .b * 2]', suppressWarnings: '%s' }"
         passes = {"body": [["10", "9"], "55"]}
-        for name, expected in (("no-effect", {"error": "data", "message": "E0803"}), ("mixed-kinds/no-number", passes | {"warning": "E0803"}),
+        for name, expected in (("no-effect", {"error": "data", "message": "E0803", "warning": "E0803"}), ("mixed-kinds/no-number", passes | {"warning": "E0803"}),
                                ("E0803/No-Number", passes | {"warning": "E0803"}), ("mixed-kinds", passes), ("E0803", passes)):
             self.check([step % name], ({"a": ["9", "10"], "b": "5"}, expected), failOnWarning=True)
 

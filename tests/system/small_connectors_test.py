@@ -54,14 +54,14 @@ class SmallConnectors(unittest.TestCase):
         process.terminate()
         self.assertEqual(process.wait(60), 0)
 
-    def test_another_body_under_the_name_of_a_looked_up_file_is_a_guess(self):
+    def test_another_body_under_the_name_of_a_looked_up_file_is_refused(self):
         (self.data / "rate").write_text("2")
         poll, write = f"poll: 'file:{self.data}?fileName=rate&noop=true&idempotent=false'", f"to: 'file:{self.data}/out'"
         service = self.serve(f"- from: {{uri: 'platform-http:/copy', steps: [{poll}, {write}]}}\n"
                              f"- from: {{uri: 'platform-http:/order', steps: [{poll}, setBody: {{constant: tea}}, {write}]}}")
-        for path, content, warns in ("/copy", "2", False), ("/order", "tea", True):
-            service.request("GET", path)
-            self.assertEqual(((self.data / "out/rate").read_text(), "has looked up" in service.log()), (content, warns))
+        for path, status in ("/copy", 200), ("/order", 400):
+            self.assertEqual((service.request("GET", path)[0], (self.data / "out/rate").read_text()), (status, "2"))
+        self.assertIn("has looked up", service.log())
 
     def test_a_program_inherits_no_variable_and_no_descriptor(self):
         with open(self.data / "private", "w") as private:

@@ -26,8 +26,9 @@ class StepWarnings(unittest.TestCase):
         said = validate(warned + quiet)
         if "this build" in said:
             self.skipTest(said)
-        self.assertNotIn("error[", said)
-        found = sorted((int(line), one) for one, line in re.findall(r"warning\[(E08\d\d)\].*?a\.yaml:(\d+)", said, re.DOTALL))
+                self.assertNotRegex(said, r"error\[(?!E08)")
+
+        found = sorted((int(line), one) for one, line in re.findall(r"error\[(E08\d\d)\].*?a\.yaml:(\d+)", said, re.DOTALL))
         self.assertEqual(found, [(i + 1, code) for i in range(len(warned))], said)
 
     def test_trees_that_differ_from_camel(self):

@@ -28,8 +28,8 @@ class FirstMistakes(unittest.TestCase):
     def test_routes(self):
         for wrong, code, hint, right in (
             (route("log: '{{body.id}}'"), 78, "write ${body.id}", route("log: '${body.id}'")),
-            (route("log: 'got $body'"), 0, "as in ${body}", route("log: 'got $5, $bodyguard and ${body}'")),
-            (route("setBody: { simple: id $header.id }"), 0, "$header is not filled in", route("setBody: { constant: $header.id }")),
+            (route("log: 'got $body'"), 78, "as in ${body}", route("log: 'got $5, $bodyguard and ${body}'")),
+            (route("setBody: { simple: id $header.id }"), 78, "$header is not filled in", route("setBody: { constant: $header.id }")),
             (route("log: a", "timer:a?period=5"), 0, "write 5s for seconds", route("log: a", "timer:a?period=5ms")),
             (DATABASE + route("log: a", "sql:SELECT 1?consumer.delay=1s"), 78, "without `consumer.`",
              DATABASE + route("log: a", "sql:SELECT 1?delay=1s")),

@@ -213,7 +213,7 @@ Result<std::unique_ptr<Endpoint>> make_timer(const Config& config, BuildContext&
   if (const int64_t number = options.period.count();
       number >= 2 && number <= 60 && config.text("period") == std::to_string(number))
     context.diagnostics().warning(
-        code_of({Guess::unclear_time, "bare-period"}), config.where("period"),
+        code_of({Guess::unclear_time, "bare-period", Certainty::uncertain}), config.where("period"),
         "the period has no unit, so it counts in milliseconds",
         "write " + config.text("period") + "s for seconds, or " + config.text("period") + "ms");
   options.delay = config.duration("delay");

@@ -40,7 +40,7 @@ ROUTES = """
             - validate: {simple: "${body} != '{{bad:}}'"}
 - from:
     uri: platform-http:/set
-    steps: [to: "seda:later?durable=true&delay=${header.in}&timerKey=${header.key}&createTable={{create:true}}"]
+    steps: [to: "seda:later?durable=true&delay=${header.in ?: 0}&timerKey=${header.key}&createTable={{create:true}}"]
 - from:
     uri: "seda:later?durable=true&lease={{lease:1h}}&createTable={{create:true}}"
     steps: [log: "got <${body}> ${header.CamelDeliveryId} again=", delay: {constant: "{{work:0}}"}]
@@ -187,14 +187,14 @@ class SqliteMeetings(Case):
             - delay: {constant: 20}
 - from:
     uri: platform-http:/set
-    steps: [transacted: {}, to: "seda:{{name:old}}?durable=true&timerKey=${header.key}&delay=${header.in}"]
+    steps: [transacted: {}, to: "seda:{{name:old}}?durable=true&timerKey=${header.key}&delay=${header.in ?: 0}"]
 - from:
     uri: platform-http:/cancel
     steps:
       - transacted: {}
       - to: "seda:{{name:old}}?durable=true&timerKey=${header.key}&operation=cancel"
       - setBody: {simple: "${header.CamelTimerCancelled}"}
-- from: {uri: "platform-http:/queue", steps: [to: "seda:{{name:old}}?durable=true&key=${header.key}&delay=${header.in}"]}
+- from: {uri: "platform-http:/queue", steps: [to: "seda:{{name:old}}?durable=true&key=${header.key}&delay=${header.in ?: 0}"]}
 - from: {uri: "seda:{{name:old}}?durable=true&recoveryInterval=1h&lease=1s", steps: [to: "direct:work"]}
 - from:
     uri: direct:work

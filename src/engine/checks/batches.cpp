@@ -46,7 +46,7 @@ void check_batches(std::span<const BuiltRoute> routes, BuildContext& context, Di
   for (const auto& [one, obstacle] : blocked) {
     // The parts of a split share round trips wherever its block stands.
     if (!done.insert(one.block).second || (one.nested && has_split(*one.block))) continue;
-    out.warning(code_of({Guess::no_effect, "batch"}), one.block->block.where,
+    out.warning(code_of({Guess::no_effect, "batch", Certainty::uncertain}), one.block->block.where,
                 "`batch` has no effect: " + obstacle.cause, obstacle.cure);
   }
 }

@@ -236,7 +236,7 @@ TEST_P(OutboxDb, NullBytesAndHeadersSurviveTheTable) {  // C11
   Pump& pump = start({}, nullptr, true);
   ASSERT_TRUE(until([&] { return pump.held.size() == 3; }));
   EXPECT_TRUE(pump.held[0].message.body.is_null());
-  EXPECT_EQ(pump.held[1].message.body, Value(""));
+  EXPECT_EQ(pump.held[1].message.body, Value(Bytes(std::string())));
   EXPECT_EQ(pump.held[2].message.body.raw(), std::string_view("\xff\0", 2));
   EXPECT_EQ(pump.held[2].message.headers.text("tenant"), "a");
 }

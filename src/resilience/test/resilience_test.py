@@ -132,7 +132,7 @@ class Resilience(unittest.TestCase):
 
     def test_last_good_is_marked_and_has_nothing_of_another_caller(self):
         steps = [{"setHeader": {"name": "X-For", "simple": "${header.user}"}},
-                 {"setHeader": {"name": "Authorization", "constant": "Bearer s"}}, self.to()]
+                 {"setHeader": {"name": "Authorization", "constant": "Bearer s"}}, self.to(returnHeaders="X-Version,Set-Cookie")]
         self.start([bean(lastGood="${header.sku}", maxAge="1h")], get=steps)
         self.assertEqual(self.call("/get?sku=1&user=ada"), (200, 1))
         self.assertNotIn("Last-Good-Age", self.headers)
@@ -227,7 +227,7 @@ class Resilience(unittest.TestCase):
         self.assertIn("write true, false or", said)
 
     def test_without_policies_the_name_is_a_query_parameter(self):
-        self.start([], fixed=[self.to()], computed=[self.to("toD", "${header.none}")])
+        self.start([], fixed=[self.to()], computed=[self.to("toD", "${header.none ?: ''}")])
         for page in ("/fixed", "/computed"):
             self.assertEqual(self.call(page), (200, 1))
             self.assertEqual(self.target.seen[0][0], "/?resilience=p")

@@ -222,7 +222,7 @@ TEST_F(RunningSaga, IsRetriedEditedAndSignalledBetweenItsAttempts) {
 }
 
 TEST_F(RunningSaga, OffersOnlyWhatCanWork) {
-  begin("stop: {}", "throwException: {exceptionType: rejected, message: no}");
+  begin("log: charged", "throwException: {exceptionType: rejected, message: no}");
   const auto barred = [this] {
     const std::vector<std::string> names = order().barred;
     return std::set(names.begin(), names.end());

@@ -6,6 +6,7 @@
 #include "base/text.hpp"
 #include "config/placeholders.hpp"
 #include "config/resource.hpp"
+#include "config/slow_ways.hpp"
 #include "drom/config/language.hpp"
 #include "expr/scan.hpp"
 #include "expr/variables.hpp"
@@ -25,7 +26,8 @@ const Reads* declared_reads(const ExpressionSpec& spec, std::string_view text,
   if (const auto found = known.find(key); found != known.end()) return &found->second;
   Languages languages = context.registry().languages();
   languages.watcher = nullptr;
-  const size_t scripts = scripts_loaded();
+    const size_t scripts = scripts_loaded();
+  const SlowWays unreported;
   ExpressionPtr compiled;
   for (const ExpressionUse use : {ExpressionUse::value, ExpressionUse::predicate}) {
     Diagnostics repeated;

@@ -94,6 +94,9 @@ class Capture(unittest.TestCase):
 
     def prepare(self, tables, steps=RECORD, more="", **options):
         options = {"tableIncludeList": tables, "slotName": self.slot, "signalPollIntervalMs": 300, "lease": "2s", **options}
+        if "sql:" in steps and not options.keys() & {"messageKeyColumns", "maxInFlight", "format"}:
+            options.setdefault("ordering", "key")  # a route that writes tables must choose
+
         routes = (self.cluster.folder / "routes.yaml").read_text() + f"""{more}
 - route: {{ id: changes, from: {{ uri: "debezium-postgres:shop", parameters: {json.dumps(options)}, steps: [{steps}] }} }}"""
         self.engine = Engine(self.cluster.folder, uuid.uuid4().hex, routes, program=PROGRAM)

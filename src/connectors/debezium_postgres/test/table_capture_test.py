@@ -206,7 +206,7 @@ class Changes(Capture):
     def test_a_change_keeps_its_id_in_a_split_a_saga_and_a_dead_letter(self):
         self.sql(f"{ITEMS}; CREATE TABLE calls (id text)")
         more = """- beans: [{ name: sagas, type: drom.sqlSagaService }]
-- errorHandler: { deadLetterChannel: { deadLetterUri: "dead-letters:shop" } }
+- onException: { exception: [data], handled: true, steps: [to: "dead-letters:shop"] }
 - from: { uri: "direct:step", steps: [to: "sql:INSERT INTO calls VALUES (:#${body[id]})"] }"""
         saga = 'saga: { name: one, correlation: { header: eventId }, steps: [sagaStep: { name: a, action: "direct:step" }] }'
         self.start("public.items",

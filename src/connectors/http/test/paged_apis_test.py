@@ -147,7 +147,12 @@ class PagedApis(PeerCase):
         self.begin(MISTAKES)
         for api in APIS:
             with self.subTest(api.__name__):
-                self.assertRegex(self.post("/" + api.__name__)[1], r"^(data: E0801|data: E0812|data: .*there is more|rejected: .*a loop)")
+                                before = self.metric("drom_guesses_total")
+                answer = self.post("/" + api.__name__)[1]
+                if answer.startswith("["):  # a mistake that can be right only warns
+                    self.assertGreater(self.metric("drom_guesses_total"), before)
+                else:
+                    self.assertRegex(answer, r"^(data: E0801|data: E0812|data: .*there is more|rejected: .*a loop)")
 
 
 if __name__ == "__main__":

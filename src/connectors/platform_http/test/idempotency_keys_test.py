@@ -41,9 +41,9 @@ ROUTES = """
 - from:
     uri: direct:work
     steps:
-      - filter: { simple: "${header.X-Gate} == 'before'", steps: [to: "GATE"] }
+      - filter: { simple: "${header.X-Gate} == 'before'", steps: [to: "GATE?forwardHeaders=X-Behind"] }
       - to: "sql:INSERT INTO effects VALUES (:#tag)"
-      - filter: { simple: "${header.X-Gate} == 'after'", steps: [to: "GATE"] }
+      - filter: { simple: "${header.X-Gate} == 'after'", steps: [to: "GATE?forwardHeaders=X-Behind"] }
       - filter: { simple: "${header.X-Fail} == 'data'", steps: [throwException: { exceptionType: data, message: "${uuid}" }] }
       - filter: { simple: "${header.X-Fail} == 'transient'", steps: [throwException: { exceptionType: transient }] }
       - setHeader: { name: CamelHttpResponseCode, simple: "${header.X-Status ?: 201}" }

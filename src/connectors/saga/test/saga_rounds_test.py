@@ -87,7 +87,7 @@ class Sqlite(unittest.TestCase):
         self.assertEqual(json.loads(self.drom("saga", "show", "plan/1", "--json"))["path"][1:],
                          ["loop1: 121 rounds", "charge", "saga.event: cancel"])
         self.assertNotIn("no wait has taken", node.log())
-        self.post(node, "/undo", status=400)
+        self.assertEqual(self.post(node, "/undo"), "completed")
         self.assertIn("E0821", node.log())
 
     def test_a_signal_goes_to_its_round(self):
@@ -119,7 +119,8 @@ class Sqlite(unittest.TestCase):
             self.assertEqual(self.db.count("line"), number * len(items))
 
     def test_a_compensation_waits_for_its_reply_through_a_kill(self):
-        step = ("sagaStep: {name: hold, action: URL/hold, compensation: URL/free, compensationReply: tick, compensationRefusal: nay}"
+        step = ("sagaStep: {name: hold, action: URL/hold, compensation: URL/free, compensationReply: tick, compensationRefusal: nay, "
+                "suppressWarnings: shadowed-value}"
                 "\n            - sagaWait: {name: never}")
         node = self.node(step)
         self.post(node, "/start")
@@ -175,9 +176,9 @@ class Warnings(unittest.TestCase):
             with self.subTest(step):
                 routes = (ROUTES + STOPS).replace("STEP", step).replace("URL", "http://a.invalid")
                 file.write_text(routes.replace("BEAN", Database("sqlite", ".").bean))
-                said = subprocess.check_output([DROM, "validate", file], stderr=subprocess.STDOUT, text=True)
-                self.assertIn(part, said)
-                self.assertEqual(said.count("warning["), bool(part), said)
+                ran = subprocess.run([DROM, "validate", file], capture_output=True, text=True, check=False)
+                self.assertIn(part, ran.stderr)
+                self.assertEqual((ran.returncode, ran.stderr.count("[E08")), (78, 1) if part else (0, 0), ran.stderr)
 
 
 if __name__ == "__main__":

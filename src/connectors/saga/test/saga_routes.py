@@ -6,7 +6,7 @@ ROUTES = """
 - from:
     uri: platform-http:/start
     steps:
-      - saga: {name: order, correlation: {header: n}, steps: [STEPS]}
+      - saga: {name: order, correlation: {header: n}, suppressWarnings: shadowed-value, steps: [STEPS]}  # actions pass replies on
       - setBody: {header: SagaStatus}
 """
 SIGNAL = """

@@ -17,7 +17,9 @@ BEAN = """
     - name: %(name)s
       type: drom.webhooks
       properties: {allowPrivateAddresses: true, portalUrl: "http://127.0.0.1:{{drom.http.port:1}}/%(name)s/page", %(options)s}
-- from: {uri: "outbox:%(name)s?fairBy=customer&maxPollDelay=50ms&lease={{lease:10s}}", steps: [to: "customer-webhooks:%(name)s"]}
+- route:
+    errorHandler: {defaultErrorHandler: {}}
+    from: {uri: "outbox:%(name)s?fairBy=customer&maxPollDelay=50ms&lease={{lease:10s}}", steps: [to: "customer-webhooks:%(name)s"]}
 - from: {uri: "platform-http:/%(name)s/api?matchOnUriPrefix=true&login=keys", steps: [to: "customer-webhooks:%(name)s?operation=api"]}
 - from: {uri: "platform-http:/%(name)s/page?matchOnUriPrefix=true", steps: [to: "customer-webhooks:%(name)s?operation=portal"]}
 """
