@@ -109,8 +109,9 @@ TEST_F(TypedEvents, CommitTogetherAndReachTheHandlerOfTheirType) {
   EXPECT_EQ(send("order", 2), "2");
   let_time_pass();
   EXPECT_EQ(seen, (std::vector{1, -1, 2}));
-  EXPECT_EQ(send("sql:SELECT key, type, payload, headers FROM outbox_e WHERE id = 2"),
-            R"([{"key":"1","type":"paid","payload":"{\"id\":1}","headers":null}])");
+  EXPECT_EQ(
+      send("sql:SELECT key, type, payload, headers FROM outbox_e WHERE id = 2"),
+      R"([{"key":"1","type":"paid","payload":"{\"id\":1}","headers":"{\"drom.envelope\":{}}"}])");
 }
 
 TEST_F(TypedEvents, AHandlerSkipsRepeatsAndRefusesWhatItCannotRead) {

@@ -47,7 +47,7 @@ class Guesses final : public GuessSink {
   void suppress(const Location& where, const Hazard& hazard);
   // The source of a route has the step "".
   void add_step(std::string route, std::string step, const Location& where, bool has_endpoint);
-  // Drops the warnings that are suppressed, and makes errors of the other guesses.
+  // Drops the warnings that are suppressed, and makes errors of the other guesses, but for advice.
   void judge(Diagnostics& problems) const;
 
   Result<void> report(const EvalScope& scope, const Location* where, const Hazard& hazard,

@@ -211,11 +211,12 @@ TEST_F(FourShards, APermitThatOneThreadReturnsWakesAnother) {
 }
 
 TEST_F(FourShards, ADuplicateIsSkipped) {
-  start("- beans: [{name: keys, type: drom.memoryIdempotentRepository}]\n" +
-            fed("{idempotentConsumer: {constant: k, idempotentRepository: keys, steps: [" +
-                std::string(kNote) + "]}}") +
-            route("b", "feed:other", "{log: x}"),
-        false);
+  start(
+      "- beans: [{name: keys, type: drom.memoryIdempotentRepository}]\n" +
+          fed("{idempotentConsumer: {constant: k, suppressWarnings: constant-key, idempotentRepository: keys, steps: [" +
+              std::string(kNote) + "]}}") +
+          route("b", "feed:other", "{log: x}"),
+      false);
   ASSERT_TRUE(until_settled(25));
   EXPECT_EQ(seen->count(), 1U);
 }

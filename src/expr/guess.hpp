@@ -64,7 +64,8 @@ struct Hazard {
 std::span<const GuessRule> guess_rules();
 inline const GuessRule& rule_of(Guess guess) { return guess_rules()[static_cast<size_t>(guess)]; }
 // For what is seen at load: `diagnostics.warning(code_of(rule), ...)`. When all routes are built, the
-// engine makes an error of each such warning that `suppressWarnings` does not name.
+// engine makes an error of each such warning that `suppressWarnings` does not name. A case that
+// declares itself uncertain stays a warning.
 std::string code_of(const Hazard& hazard);
 
 // True for the type of the error by which a guess fails its message.

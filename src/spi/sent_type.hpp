@@ -16,7 +16,7 @@ inline constexpr std::string_view kCureOfMisfit =
 // Call it when a source hands over a message. A broker's header has the origin of one that a step
 // has set, so nothing else tells the two apart.
 void note_received_type(Exchange& exchange);
-// Call it when `marshal` has set a type that gives way to a later list or object, as a received one does.
+// Call it when `marshal` has set a type. It gives way to a later list or object, as a received one does.
 void note_marshalled_type(Exchange& exchange, std::string_view type);
 // True if the message has such a type and such a body.
 bool outlives_marshalled_type(const Exchange& exchange);

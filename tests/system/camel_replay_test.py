@@ -69,8 +69,9 @@ def main(program):
 
     problems = list(unlisted.values())
     problems += [f"{name} needs no reason: remove it from {KNOWN.name}" for name in known if name not in found]
-    of_steps = sum(case["id"] in known for name in STEP_FILES for case in files[name])
-    judged = sum(found.get(name, "").startswith("missing") or name in opinions for name in known)
+    gaps = {name for name, reason in known.items() if not reason.startswith("safer:")}
+    of_steps = sum(case["id"] in gaps for name in STEP_FILES for case in files[name])
+    judged = sum(found.get(name, "").startswith("missing") or name in opinions for name in gaps)
     if of_steps >= 10 or judged > 20:
         problems.append("the limits are 9 cases about routing steps, and 20 that are missing or faults")
     print(f"{len(cases)} cases, {len(known)} known differences, {judged} missing or faults, {of_steps} about routing steps",

@@ -8,7 +8,7 @@ from http_mock import HttpMock
 JSON = "application/json"
 TEXT = {"Content-Type": "text/plain; charset=iso-8859-1"}
 DOCUMENT = {"setBody": {"json": [{"a": "é"}]}}
-CSV = {"marshal": {"csv": {}}}
+CSV, UNTYPED_CSV = {"marshal": {"csv": {}}}, {"marshal": {"csv": {"contentTypeHeader": False}}}
 
 
 def served(path, *steps):
@@ -53,16 +53,19 @@ class EarlierValues(PeerCase):
     def start_all(self, routes, *others):
         self.start(self.db, *(served(path, *steps) for path, steps in routes.items()), *others)
 
-    def judge(self, code, guessing, quiet):
-        """Each route of `guessing` fails with this code, before the chat gets anything."""
-        self.start_all(guessing | quiet)
+    def judge(self, code, guessing, quiet, mended=None):
+        """Each route of `guessing` fails with this code, before the chat gets anything. Those of `mended` answer without the header."""
+        mended = mended or {}
+        self.start_all(guessing | quiet | mended)
         for path in guessing:
             self.assertGreaterEqual(self.post("/" + path, "{}")[0], 400, path)
         self.assertEqual(self.chat.seen, [])
+        for path in mended:
+            self.assertEqual(self.post("/" + path, "{}")[0], 200, path)
         for path in quiet:
             self.assertLess(self.post("/" + path, "{}")[0], 300, path)
         self.until_logged(code)
-        self.assertEqual(self.metric("drom_guesses_total"), len(guessing))
+        self.assertEqual(self.metric("drom_guesses_total"), len(guessing | mended))
 
     def test_a_structure_goes_as_json(self):
         chat = self.chat
@@ -88,15 +91,15 @@ class EarlierValues(PeerCase):
         send = self.chat.to("x")
         packed = [DOCUMENT, {"marshal": {"json": {}}}, {"marshal": {"gzipDeflater": {}}}]
         self.judge("E0807", {
-            "csv": [DOCUMENT, CSV, send],
-            "gzip": [*packed, send],
+            "csv": [DOCUMENT, UNTYPED_CSV, send],
             "text": [body("hello"), self.chat.hook("x")],
             "event": [body("hello"), transacted({"to": "outbox:made"})],
             "deferred": [transacted(self.chat.hook("x"), body("hello"), self.chat.hook("y"))],
             "restored": [{"setVariable": {"name": "v", "simple": "${body}"}}, self.shop.to("feed"), body("${variable.v}"), send],
             "coding": [self.shop.to("packed?contentDecoding=false"), DOCUMENT, send],
-            "answer": [DOCUMENT, CSV],
         }, {
+            "gzip": [*packed, send],
+            "answer": [DOCUMENT, CSV],
             "typed": [DOCUMENT, CSV, header("Content-Type", "text/csv"), self.chat.to("typed")],
             "chosen": [body("hello"), header("Content-Type", JSON), self.chat.to("chosen")],
             "encoded": [*packed, header("Content-Encoding", "gzip"), send],
@@ -108,19 +111,19 @@ class EarlierValues(PeerCase):
         self.assertEqual(self.post("/unchanged", "no JSON")[0], 200)
 
     def test_a_status_that_drops_the_answer(self):
-        call = self.shop.to("empty")
-        self.judge("E0807", {"lost": [call, DOCUMENT], "stopped": [call, DOCUMENT, {"stop": {}}]}, {
+        call = self.shop.to("empty?returnHeaders=*")
+        self.judge("E0807", {}, {
             "passed": [call],
             "set": [call, DOCUMENT, header("CamelHttpResponseCode", 204)],
             "aside": [self.shop.to("empty", variableReceive="v"), DOCUMENT],
-        })
+            "default": [self.shop.to("empty"), DOCUMENT],
+        }, {"lost": [call, DOCUMENT], "stopped": [call, DOCUMENT, {"stop": {}}]})
 
     def test_a_credential_or_method_for_another_service(self):
         key, first, second = header("X-API-Key", "k"), self.shop.to("x"), self.chat.to("x")
         self.judge("E0808", {
             "next": [key, first, second],
             "aside": [key, self.shop.to("x", variableReceive="v"), second],
-            "returned": [key, self.shop.to("x", variableReceive="v")],
             "hooks": [key, self.shop.hook("x"), self.chat.hook("x")],
             "guarded": [key, {"circuitBreaker": {"steps": [first]}}, second],
             "method": [header("CamelHttpMethod", "DELETE"), first, second],
@@ -132,14 +135,7 @@ class EarlierValues(PeerCase):
             "replaced": [header("Authorization", "k"), first, self.chat.to("x?authBearerToken=t")],
             "stored": [key, first, transacted({"to": "outbox:made"})],
             "reset": [header("CamelHttpMethod", "DELETE"), first, {"removeHeader": "CamelHttpMethod"}, second],
-        })
-
-    def test_without_strict_the_result_stays(self):
-        self.start(served("a", header("X-API-Key", "k"), self.shop.to("x"), self.chat.to("empty"), DOCUMENT))
-        self.assertEqual(self.post("/a"), (204, ""))
-        self.assertEqual(self.chat.seen[0][1]["X-API-Key"], "k")
-        self.until_logged("E0807")
-        self.until_logged("E0808")
+        }, {"returned": [key, self.shop.to("x", variableReceive="v")]})
 
     def test_cloud_events_keep_their_ids_in_a_repeat(self):
         event = {"transformDataType": {"toType": "application-cloudevents+json", "useEventType": True}}
@@ -208,8 +204,9 @@ class EarlierValues(PeerCase):
         hooks = {"beans": [{"name": "hooks", "type": "drom.webhooks", "properties": {"portalUrl": self.shop.url}}]}
         self.start_all({"api?matchOnUriPrefix=true": [{"to": "customer-webhooks:hooks?operation=api&requireLogin=false"}]}, hooks)
         answers = [self.post("/api/customers/a/links", json.dumps({"validFor": one})) for one in (3600, "3600s", 0)]
-        self.assertEqual([status for status, _ in answers], [400, 201, 201])
-        self.assertIn("E0805", answers[0][1])
+        self.assertEqual([status for status, _ in answers], [201, 201, 201])
+        self.until_logged("E0805")
+        self.assertEqual(self.metric("drom_guesses_total"), 1)
 
 
 if __name__ == "__main__":

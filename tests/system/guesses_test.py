@@ -110,11 +110,11 @@ class Guesses(unittest.TestCase):
     def test_a_certain_guess_fails_the_message_before_the_send(self):
         service = self.start()
         statuses = [service.request("POST", "/forget", body)[0] for body in ('{"userId": 8}', '{"id": ""}', '{"id": [1]}', '{"id": 7}')]
-        self.assertEqual((statuses, self.paths), ([400, 400, 400, 200], ["/users/7"]))
+        self.assertEqual((statuses, self.paths), ([400, 400, 200, 200], ["/users/%5B1%5D", "/users/7"]))  # a list only warns
         self.assertIn("refused 2 times: ${body[id]} has no value", self.drom("status"))
 
     def test_eval_tests_and_proofs_print_a_guess(self):
-        self.assertRegex(self.drom("eval", "--", "${header.n <= 1}"), r"^false\nwarning\[E0803\]")
+        self.assertRegex(self.drom("eval", "--body", "10.0", "--", "${body == '10.00'}"), r"^false\nwarning\[E0803\]")
         self.assertIn("error: E0803", self.drom("eval", "--body", "$5", "--", "${body <= 1}", code=1))
         self.write_steps("filter: { simple: '${body.wait} > 1', steps: [log: a] }")
         self.assertEqual(self.found("test", "."), [("E0803", "6")])

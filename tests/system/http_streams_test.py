@@ -30,7 +30,7 @@ ROUTES = """
       steps:
         - to:
             uri: "http://127.0.0.1:{{target}}/big"
-            parameters: { disableStreamCache: true, maxResponseSize: 1GB }
+            parameters: { disableStreamCache: true, maxResponseSize: 1GB, returnHeaders: "X-*" }
 - route:
     from:
       uri: platform-http:/keep
@@ -53,7 +53,7 @@ ROUTES = """
       steps:
         - to:
             uri: "http://127.0.0.1:{{port}}/mirror"
-            parameters: { disableStreamCache: true, maxResponseSize: 1GB }
+            parameters: { disableStreamCache: true, maxResponseSize: 1GB, returnHeaders: "X-*" }
 - route:
     from:
       uri: platform-http:/look

@@ -161,8 +161,8 @@ struct FormatInfo {
   ConfigSpec (*spec)() = nullptr;
   // Null after a problem was reported to context.diagnostics().
   std::unique_ptr<DataFormat> (*make)(const Config& config, BuildContext& context) = nullptr;
-  // False: the Content-Type that `marshal` sets gives way to a later list or object.
-  bool type_lasts = true;
+  // False: `marshal` sets no Content-Type if its result goes to a variable.
+  bool always_sets_type = true;
 };
 
 // Adds routes to those of the files, before any route is built.

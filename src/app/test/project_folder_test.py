@@ -134,7 +134,7 @@ class Settings(Project):
                                        "camel.component.http.connect-timeout=5\ncamel.variable.a=1\n"), (0, "OK\n"))
 
     def test_others_are_reported(self):
-        names = ["camel.main.durationMaxSeconds", "camel.component.timer.perod", "camel.component.ftp.password",
+        names = ["camel.main.shutdownTimeout", "camel.component.timer.perod", "camel.component.ftp.password",
                  "camel.rest.contextPath", "camel.a.accessLog"]
         code, said = self.validate("".join(f"{name}=hunter2\n" for name in names))
         self.assertEqual(code, 0, said)

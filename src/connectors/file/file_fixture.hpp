@@ -42,11 +42,12 @@ class FileFixture : public ::testing::Test {
 
   std::unique_ptr<Endpoint> endpoint(Options more = {}, const std::string& sub = "") {
     more.emplace_back("directoryName", (folder / sub).string());
-    if (!over_sftp()) return make_endpoint(harness, "file", more);
     const auto has = [&](std::string_view name) {
       return std::ranges::any_of(more, [&](const auto& one) { return one.first == name; });
     };
+    // The files of these tests are complete when they appear. arriving_files_test.py has the wait.
     if (!has("readLock")) more.emplace_back("readLock", "markerFile");
+    if (!over_sftp()) return make_endpoint(harness, "file", more);
     if (!has("move") && !has("noop") && !has("delete")) more.emplace_back("move", ".camel");
     if (!has("delay")) more.emplace_back("delay", "499");  // else each new file waits a second
     std::string server = std::string("DROM_TEST_") + std::getenv("DROM_SERVERS");

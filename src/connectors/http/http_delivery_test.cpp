@@ -135,15 +135,16 @@ TEST_F(HttpDelivery, ADeadLetterCarriesItsBody) {
   EXPECT_EQ(got(1, ""), Texts{"order"});
 }
 
-TEST_F(HttpDelivery, OtherCallsStayGetAndLoadWithoutAWarning) {
+TEST_F(HttpDelivery, OtherCallsStayGetOrAreRefused) {
   route("direct:in", "{to: '@/got?q=1'}");
   route("outbox:events",
         "{to: {uri: '@/got?q=1', variableReceive: v}}, {toD: '@/got?q=${body}&httpMethod=GET'}");
   start();
-  send("direct:in", "order");
-  send("outbox:events", "order");
-  EXPECT_EQ(got(3, "CamelHttpMethod"), Texts(3, "GET"));
+  EXPECT_TRUE(send("direct:in", "order").failed());
   EXPECT_TRUE(log->contains("the body is not sent"));
+  send("direct:in", "");
+  send("outbox:events", "");
+  EXPECT_EQ(got(3, "CamelHttpMethod"), Texts(3, "GET"));
 }
 
 TEST_F(HttpDelivery, WarnsAtLoadWhereItCanBeALookUp) {

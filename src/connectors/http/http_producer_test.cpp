@@ -75,14 +75,12 @@ TEST_F(HttpProducer, JudgesByTheStatusWhenTheBodyOfAFailureIsDamaged) {
 TEST_F(HttpProducer, ChoosesTheMethodAsCamelDoes) {
   ScriptedServer& server = serve({answer(200), answer(200), answer(200), answer(200)});
   Producer& producer = open(url(server, "/a?q=1"));
-  send(producer, with_body("x"));
-  send(producer, with_body("x"));
+  send(producer, with_body(""));
+  EXPECT_TRUE(server.requests.at(0).starts_with("GET /a?q=1 "));
+  EXPECT_TRUE(send(producer, with_body("x")).failed()) << "a GET would drop the body";
+  send_to(server, {{"q", "1"}, {"httpMethod", "GET"}}, with_body("x"));
   EXPECT_TRUE(server.requests.at(1).starts_with("GET /a?q=1 "));
   EXPECT_EQ(body_of(server.requests.at(1)), "");
-  const auto told = [](const auto& line) {
-    return line.message.find("not sent") != std::string::npos;
-  };
-  EXPECT_EQ(std::ranges::count_if(harness.captured.lines, told), 1);
   send_to(server, {{"q", "1"}, {"httpMethod", "PUT"}}, with_body("x"));
   EXPECT_TRUE(server.requests.at(2).starts_with("PUT /a?q=1 "));
   send_to(server, {}, with_body("x"));

@@ -27,7 +27,7 @@ TEST_F(HttpHeaders, CredentialsOfTheCallerStayHereUnlessForwarded) {
                                        {"X-API-Key", "k"},
                                        {"X-Amz-Security-Token", "a"},
                                        {"X-Tenant", "acme"}});
-  send_to(server, {}, message);
+  send_to(server, {{"forwardHeaders", "*"}}, message);
   send_to(server, {{"forwardCredentials", "true"}}, message);
   for (const char* name : {"Authorization", "Cookie", "X-API-Key", "X-Amz-Security-Token"}) {
     EXPECT_EQ(sent(0, name), "-") << name;
@@ -54,7 +54,8 @@ TEST_F(HttpHeaders, AServerKeepsItsOwnSecretsToo) {
              answer(200)});
   Exchange first = send_to(server);
   EXPECT_EQ(first.message.headers.text("X-Auth-Token"), "t");
-  Exchange second = send_to(server, {{"forwardCredentials", "true"}}, first.message);
+  Exchange second =
+      send_to(server, {{"forwardCredentials", "true"}, {"forwardHeaders", "*"}}, first.message);
   EXPECT_EQ(sent(1, "Set-Cookie"), "-");
   EXPECT_EQ(sent(1, "X-Auth-Token"), "-");
   EXPECT_EQ(sent(1, "X-Rate"), "9");
@@ -104,9 +105,9 @@ TEST_F(HttpHeaders, AQuestionForOneDocumentIsNoneForAnother) {
                                        {"Origin", "https://shop"},
                                        {"If-Match", "\"v1\""},
                                        {"Accept-Language", "de"}});
-  send_to(server, {{"httpMethod", "GET"}}, message);
+  send_to(server, {{"httpMethod", "GET"}, {"forwardHeaders", "*"}}, message);
   send_to(server, {{"httpMethod", "GET"}, {"bridgeEndpoint", "true"}}, message);
-  send_to(server, {{"httpMethod", "PUT"}}, message);
+  send_to(server, {{"httpMethod", "PUT"}, {"forwardHeaders", "*"}}, message);
   for (const char* name : {"If-None-Match", "Range", "Origin"}) {
     EXPECT_EQ(sent(0, name), "-") << name;
     EXPECT_NE(sent(1, name), "-") << name;

@@ -15,6 +15,11 @@ class ComputedAddress : public testing::ReceiverTest {
     const Exchange sent = send("direct:in", "order", std::move(headers));
     ASSERT_FALSE(sent.failed()) << sent.error->message();
   }
+  static Object row() {
+    Object out;
+    out.set("secret", kSecret);
+    return out;
+  }
   std::string one(const std::string& header) { return got(1, header).at(0); }
 
   const std::string hook =
@@ -23,13 +28,16 @@ class ComputedAddress : public testing::ReceiverTest {
 };
 
 TEST_F(ComputedAddress, BehindAWrittenSchemeKeepsItsQuery) {
-  call(hook, "/got?code=a%2Bb+c&timeout=1&flag#part");
+  Headers headers;
+  headers.set("row", row());
+  call(hook, "/got?code=a%2Bb+c&timeout=1&flag#part", headers);
   EXPECT_EQ(one("CamelHttpQuery"), "code=a%2Bb+c&timeout=1&flag");
 }
 
 TEST_F(ComputedAddress, BesideWrittenOptionsBringsNoOption) {
-  call("{uri: '${header.url}', allowedSchemes: [http], parameters: {authBearerToken: t0ken}}",
-       "/got?page=2&httpMethod=DELETE");
+  call(
+      "{uri: '${header.url}', allowedSchemes: [http], parameters: {authBearerToken: t0ken, httpMethod: GET}}",
+      "/got?page=2&httpMethod=DELETE");
   EXPECT_EQ(one("CamelHttpQuery"), "page=2&httpMethod=DELETE");
   EXPECT_EQ(one("CamelHttpMethod"), "GET");
   EXPECT_EQ(one("Authorization"), "Bearer t0ken");
@@ -49,24 +57,28 @@ TEST_F(ComputedAddress, InAPathCannotBeginAQuery) {
 }
 
 TEST_F(ComputedAddress, LeavesTheHeaderWithItsSecretAtHome) {
-  Object row;
-  row.set("secret", kSecret);
   route("direct:relay", "{toD: " + hook + "}, {to: '@/got'}");
   start();
   Headers headers;
-  headers.set("row", row);
+  headers.set("row", row());
   headers.set("url", "http://127.0.0.1:" + port->number + "/got");
   ASSERT_FALSE(send("direct:relay", "order", headers).failed());
   EXPECT_NE(got(2, "webhook-signature").at(0), "");
   EXPECT_EQ(got(2, "row"), (Texts{"", ""}));
 }
 
-TEST_F(ComputedAddress, WithoutItsSecretIsNamedInTheLog) {
-  call(hook, "/got");
-  EXPECT_TRUE(log->contains("the value for 'secret' is empty"));
+TEST_F(ComputedAddress, WithoutItsSecretIsRefused) {
+  route("direct:in", "{toD: " + hook + "}");
+  start();
+  Headers headers;
+  headers.set("url", "http://127.0.0.1:" + port->number + "/got");
+  const Exchange sent = send("direct:in", "order", headers);
+  ASSERT_TRUE(sent.failed());
+  EXPECT_EQ(sent.error->type, "E0801");
+  EXPECT_EQ(mock("got").count(), 0U);
 }
 
-TEST_F(ComputedAddress, InAFixedUrlIsWarnedOf) {
+TEST_F(ComputedAddress, InAFixedUrlIsRefused) {
   route("direct:a", "{to: '@/got/${body}'}");
   route("direct:b", "{to: '@/got?id=${body}'}");
   route("direct:c", "{to: '@/got?idempotencyKey=${body}'}");

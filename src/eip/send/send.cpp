@@ -86,8 +86,13 @@ bool delivers(const SendOptions& options) {
 
 Result<void> can_wait(Exchange& exchange, Producer& producer, const SendOptions& options,
                       Scope& scope) {
-  if (const auto* const checks = interface_of<ChecksHeaders>(producer))
-    if (Result<void> allowed = checks->check_headers(exchange, scope); !allowed) return allowed;
+  if (const auto* const checks = interface_of<ChecksHeaders>(producer)) {
+    const Delivering own = options.relay_delivers ? delivery_of(exchange, scope) : Delivering();
+    if (options.relay_delivers) mark_delivery(exchange, scope);
+    Result<void> allowed = checks->check_headers(exchange, scope);
+    if (options.relay_delivers) mark_delivery(exchange, scope, own);
+    if (!allowed) return allowed;
+  }
   if (!exchange.unit || !exchange.unit->final_captures) return {};
   return FinalUnit{*exchange.unit->final_captures}.admits(producer, options.target);
 }
@@ -129,6 +134,7 @@ void note_written_send(Producer& producer, const Location& where, SendOptions& o
   const SendTraits traits = producer.traits();
   const bool captured =
       context.in_unit() && may_wait(producer, options) && SendTargets::of(context).keeps_sends();
+  options.relay_delivers = captured && traits.delivery_aware;
   options.delivering =
       Deliveries::add_send(context, {.where = where,
                                      .asks = traits.delivery_aware,

@@ -19,6 +19,7 @@ struct SendOptions {
   std::string variable_receive;            // put the reply there and leave the message as it is
   std::string target;                      // the endpoint's key in SendTargets; empty: none
   std::shared_ptr<const Delivering> delivering;  // null: the send is no delivery
+  bool relay_delivers = false;  // it is captured, so it is checked as the relay will send it
   ReplyUse reply = ReplyUse::none;
   mutable bool has_warned = false;
   bool plain() const { return !pattern && variable_send.empty() && variable_receive.empty(); }

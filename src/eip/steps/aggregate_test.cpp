@@ -140,7 +140,7 @@ TEST_F(AggregateTest, HoldsThroughSplitComputedCallsTransactionsAndChains) {
   route("called", "direct:called",
         "{transacted: {steps: [" + group("completionSize: 2", pairs) + "]}}");
   start_with(
-      "{split: {simple: '${body},${body},${body}', steps: [{toD: 'direct:called${header.none}'}]}}");
+      "{split: {simple: '${body},${body},${body}', steps: [{toD: \"direct:called${header.none ?: ''}\"}]}}");
   offer("a");
   EXPECT_EQ(acknowledged(), "");
   offer("b");

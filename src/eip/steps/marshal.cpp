@@ -145,7 +145,7 @@ FormatPtr make_format(const StepSpec& spec, BuildContext& context) {
 // If the result goes to a variable, only the formats that set their type in Camel do so.
 bool sets_type(const StepSpec& spec, const Config& config, BuildContext& context) {
   return !config.has("variableReceive") ||
-         context.registry().format(spec.clauses.front().name)->type_lasts;
+         context.registry().format(spec.clauses.front().name)->always_sets_type;
 }
 
 template <Conversion conversion>

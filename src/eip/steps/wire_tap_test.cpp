@@ -37,7 +37,7 @@ TEST_F(WireTapTest, OptionsShapeOnlyTheCopy) {
       "{wireTap: {uri: 'mock:prepared', onPrepare: mark}},"
       "{wireTap: {uri: 'mock:empty', onPrepare: mark, copy: false}},"
       "{wireTap: {uri: mock, parameters: {name: '${body}'}}},"
-      "{wireTap: {uri: 'mock:${body}', dynamicUri: false}}");
+      "{wireTap: {uri: 'mock:${body}', dynamicUri: false, suppressWarnings: literal-text}}");
   EXPECT_EQ(send("direct:in").message.body.to_text(), "x");
   pass();
   EXPECT_EQ(bodies("variable"), "kept");

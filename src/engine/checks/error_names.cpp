@@ -40,12 +40,12 @@ class ErrorNames {
   }
 
   void learn(const StepSpec& node) {
-    has_hidden_names_ |=
-        !node.where.file || !context_.registry().is_per_thread(PartKind::step, node.name);
+    has_hidden_names_ |= !node.where.file || node.function ||
+                         !context_.registry().is_per_thread(PartKind::step, node.name);
     for (const OptionText& option : node.options) {
       if (option.name == "exceptionType") thrown_.push_back(resolved(option));
       const std::string& text = option.is_expression ? option.expression.text : option.text;
-      has_hidden_names_ |= text.contains("throwException(");
+      has_hidden_names_ |= option.expression.native || text.contains("throwException(");
     }
   }
 

@@ -247,14 +247,14 @@ class DatesAndMoney(unittest.TestCase):
         def value(text):
             return {"uri": "direct:a", "steps": [{"setBody": {"simple": text}}]}
 
-        cases = [(value("${date:now:" + pattern + "}"), "warning[E0805]")
+        cases = [(value("${date:now:" + pattern + "}"), "error[E0805]")
                  for pattern in ("yyyy-mm-dd", "yyyy-MM-DD", "HH:MM", "HH:mm:SS", "dd hh:mm", "ss.SSSSSS")]
         cases += [(value("${date:now:yyyy-MM-dd hh:mm:ss.SSS000 a} ${date:now:yyyyDDDHHmm} ${date:now:mm:ss}"), ""),
                   (value("${parseTime(${body}, yyyyMMddHH)}"), "no zone is named"),
                   (value("${decimalRound(${body}, 2, nearest)}"), "the rounding is unknown"),
-                  ({**value("a"), "uri": "timer:a?time=2026-03-05T08:00"}, "warning[E0805]"),
+                  ({**value("a"), "uri": "timer:a?time=2026-03-05T08:00"}, "error[E0805]"),
                   ({**value("a"), "uri": "timer:a?time=2026-03-05T08:00Z"}, ""),
-                  ({"uri": "direct:a", "steps": [{"validate": {"lua": "body.n = 1"}}]}, "warning[E0814]")]
+                  ({"uri": "direct:a", "steps": [{"validate": {"lua": "body.n = 1"}}]}, "error[E0814]")]
         file = pathlib.Path(self.service.data, "loaded.yaml")
         for route, expected in cases:
             file.write_text(json.dumps([{"from": route}], indent=1))

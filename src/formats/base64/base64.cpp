@@ -87,7 +87,7 @@ std::unique_ptr<DataFormat> make_base64(const Config& config, BuildContext& cont
 
 void register_base64_format(Registry& registry) {
   registry.add_format(
-      {.name = "base64", .spec = base64_spec, .make = make_base64, .type_lasts = false});
+      {.name = "base64", .spec = base64_spec, .make = make_base64, .always_sets_type = false});
   registry.allow_copies(PartKind::format, "base64");
 }
 

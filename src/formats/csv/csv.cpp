@@ -80,7 +80,7 @@ std::unique_ptr<DataFormat> make(const Config& config, BuildContext& context) {
 
 void register_csv_format(Registry& registry) {
   registry.add_format(
-      {.name = "csv", .spec = csv::format_spec, .make = csv::make, .type_lasts = false});
+      {.name = "csv", .spec = csv::format_spec, .make = csv::make, .always_sets_type = false});
   registry.allow_copies(PartKind::format, "csv");
 }
 

@@ -84,7 +84,7 @@ TEST_F(Csv, ReadsFieldsByItsOptions) {
 TEST_F(Csv, ReadsColumnsByItsOptions) {
   EXPECT_EQ(read("\"Title\na;b\n1", "useOrderedMaps&skipLines=1"), "[{'a':'1'}]");
   EXPECT_EQ(read("a\n1;2\n3", "useMaps"), "[{'a':'1;2'},{'a':'3'}]");
-  EXPECT_EQ(read("1,2", "useMaps&header=p"), "[{'p':'1'}]");
+  EXPECT_EQ(read("1,2", "useMaps&header=p"), "line 1: the row has 2 fields, the header has 1");
   EXPECT_EQ(read("a\n1", "useMaps&header=p&skipHeaderRecord"), "[{'p':'1'}]");
   EXPECT_EQ(read("a\n1,2", "useMaps&ignoreExtraFields"), "[{'a':'1'}]");
   EXPECT_EQ(read(",,a\n1,2,3", "useMaps&allowMissingColumnNames"), "[{'':'2','a':'3'}]");

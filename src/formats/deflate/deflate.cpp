@@ -74,7 +74,7 @@ FormatInfo deflater() {
           .make = [](const Config& config, BuildContext&) -> std::unique_ptr<DataFormat> {
             return std::make_unique<Deflater>(kFraming, config);
           },
-          .type_lasts = false};
+          .always_sets_type = false};
 }
 
 }  // namespace

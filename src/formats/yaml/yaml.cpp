@@ -75,7 +75,8 @@ std::unique_ptr<DataFormat> make_yaml(const Config& config, BuildContext& contex
 }  // namespace
 
 void register_yaml_format(Registry& registry) {
-  registry.add_format({.name = "yaml", .spec = yaml_spec, .make = make_yaml, .type_lasts = false});
+  registry.add_format(
+      {.name = "yaml", .spec = yaml_spec, .make = make_yaml, .always_sets_type = false});
   registry.allow_copies(PartKind::format, "yaml");
 }
 

@@ -129,7 +129,8 @@ std::unique_ptr<DataFormat> make_zip(const Config& config, BuildContext& context
 }  // namespace
 
 void register_zip_format(Registry& registry) {
-  registry.add_format({.name = "zipFile", .spec = zip_spec, .make = make_zip, .type_lasts = false});
+  registry.add_format(
+      {.name = "zipFile", .spec = zip_spec, .make = make_zip, .always_sets_type = false});
   registry.allow_copies(PartKind::format, "zipFile");
 }
 

@@ -64,10 +64,9 @@ TEST_F(Jq, KeepsALongNumberThatItReadsFromAText) {
          {"123456789 * 123456789 | tostring | tonumber", "data: jq"}});
 }
 
-TEST_F(Jq, KeepsTheSpellingOfDecimalsIfAsked) {
+TEST_F(Jq, KeepsTheSpellingOfDecimals) {
   check(R"({"a":10.10,"b":0.00001})",
-        {{"[.a, .b]", "[10.1,1e-05]"},
-         {"[.a, .b]", "[10.10,0.00001]"},
+        {{"[.a, .b]", "[10.10,0.00001]"},
          {R"jq([.a, .b] | select("a" | test("(?=a)")))jq", "[10.10,0.00001]"}});
 }
 
@@ -81,7 +80,7 @@ TEST_F(Jq, YieldsNullOneValueOrAList) {
          {".a[]", "[1,2]"},
          {".nope", "null"},
          {"empty", "null"},
-         {"{p, n: (.a | add)} # sum", R"({"p":1.5,"n":3})"},
+         {"{p, n: (.a | add)} # sum", R"({"p":1.50,"n":3})"},
          {".a[0]", R"("1")", {{"resultType", "String"}}},
          {".s.x", "data: jq: Cannot index string"},
          {".s.x", "null", {{"suppressExceptions", "true"}}},

@@ -43,7 +43,7 @@ def by_cursor(query):
 
 
 def streaming(*steps):
-    return {"split": {"simple": "${body}", "streaming": True, "stopOnException": True, "steps": list(steps)}}
+    return {"split": {"simple": "${body}", "streaming": True, "stopOnException": True, "steps": list(steps) or [{"removeHeader": "none"}]}}
 
 
 def beans(**pagings):
@@ -131,7 +131,8 @@ class Paging(PeerCase):
             "gone": (CURSOR, lambda query: (404, {}, {}) if query else by_cursor(query), "rejected: .*page 2: .*404"),
             "large": ({"by": "page"}, lambda query: [query["page"] * 100], "rejected: .*exceed maxResponseSize"),
         }
-        routes = [trying(name, {"to": f"{self.api(row[1]).url}?paging={name}&authBearerToken=t&maxResponseSize=1000"}, JSON)
+        routes = [trying(name, {"to": f"{self.api(row[1]).url}?paging={name}&authBearerToken=t&maxResponseSize=1000"
+                                         + "&page=1" * (row[0]["by"] == "page")}, JSON)
                   for name, row in table.items()]
         self.start(beans(**{name: row[0] for name, row in table.items()}), *routes)
         for name, row in table.items():
@@ -146,25 +147,25 @@ class Paging(PeerCase):
             "renamed": (CURSOR | flag, [more | {"nextCursor": "a"}], "data: page 1 .*`next` gives no .*`has_more` says", ""),
             "misspelt": (CURSOR, [one | {"meta": {"next_cursor": "a"}}], "1", "has the field `next_cursor`"),
             "dotted": ({"by": "url", "next": "${body.@odata.nextLink}", **DATA}, [one | {"@odata.nextLink": "/a"}], "1", "with a dot"),
-            "later": (CURSOR, [one | {"next": "a"}, {"data": [2], "has_more": True}], "2", "`has_more` says"),
+            "later": (CURSOR, [one | {"next": "a"}, {"data": [2], "has_more": True}], "data: .*`has_more` says", "`has_more` says"),
             "foreign": (CURSOR | {"hasMore": "${body.weiter}"}, [one | {"weiter": True}], "1", "`hasMore` is true"),
-            "flag": (CURSOR | {"hasMore": "${body.has_mor} == true"}, [more | {"next": "a"}], "1", "`hasMore` is false"),
+            "flag": (CURSOR | {"hasMore": "${body.has_mor} == true"}, [more | {"next": "a"}], "data: .*`hasMore` is false", "`hasMore` is false"),
             "unknown": (numbers | {"hasMore": "${body.weitr}"}, [one | {"weiter": True}], "1", "`hasMore` finds nothing"),
             "forgotten": ({}, [[1]], "1", "has no `by`"),
             "unlinked": ({"by": "link", **DATA}, [one | {"next": "a"}], "1", "no header Link"),
-            "blank": (CURSOR, [one | {"next": "a"}, b""], "1", "an empty answer"),
-            "null": (CURSOR, [b"null"], "0", "an empty answer"),
+            "blank": (CURSOR, [one | {"next": "a"}, b""], "data: .*an empty answer", "an empty answer"),
+            "null": (CURSOR, [b"null"], "data: .*an empty answer", "an empty answer"),
             "promised": (CURSOR | flag, [more | {"next": "a"}, b""], "transient: page 2 .*empty", ""),
             "linked": ({}, [(200, [1], {"Link": "<?a>; rel=next"}), b""], "transient: page 2 .*empty", ""),
             "refusal": (CURSOR | {"itemsOptional": True}, [one | {"next": "a"}, {"error": "no"}], "1", "the field `error`"),
             "failure": (CURSOR, [one | {"next": "a"}, {"error": "no"}], "data: page 2 .*`error`", ""),
             "partial": (CURSOR, [one | {"next": "a"}, {"data": [], "errors": [{"message": "no"}]}], "1", "the field `errors`"),
             "unasked": (CURSOR | flag, [one], "1", "`hasMore` finds nothing"),
-            "header": (CURSOR, [(200, one, {"Link": "<?a>; rel=next"})], "1", "by: link"),
+            "header": (CURSOR, [(200, one, {"Link": "<?a>; rel=next"})], "data: .*by: link", "by: link"),
             "misnamed": (CURSOR | {"itemsOptional": True}, [{"rows": [{"a": 1}]}], "0", "has another list"),
             "counted": (CURSOR, [one | {"next": "a", "total": 3}, {"data": [2], "total": 3}], "2", "fewer items .*`total`"),
             "stuck": ({"by": "offset", **DATA, **flag}, [more, more | {"data": []}], "data: page 2 .*no items", ""),
-            "hole": (numbers, [more, more | {"data": []}], "1", "the page has no items"),
+            "hole": (numbers, [more, more | {"data": []}], "data: .*the page has no items", "the page has no items"),
             "unusual": (CURSOR, [one | {"after_cursor": "a"}], "1", "no field of the name in `next`"),
             # These lists are complete.
             "only": (CURSOR, [one | {"kind": "list", "next": None}], "1", ""),
@@ -192,17 +193,18 @@ class Paging(PeerCase):
                 self.assertEqual(pages, [])
                 self.assertRegex("".join(re.findall(rf"warning \[{name}\].*", self.drom.log())), "E0812.*" + warning if warning else "^$")
 
-    def test_a_strict_project_refuses_a_doubtful_list(self):
+    def test_a_missing_first_page_is_refused_and_a_doubtful_end_is_reported(self):
         api = self.api(lambda _: {"data": [1], "nextCursor": "a"})
         meant = {"uri": api.url + "?paging=c", "suppressWarnings": "no-match"}
         self.start(beans(c=CURSOR, p={"by": "page", "parameter": "p"}), trying("first", {"to": api.url + "?paging=p"}),
                    trying("end", {"to": api.url + "?paging=c"}), trying("meant", {"to": meant}, JSON))
         self.assertRegex(self.ask("first"), "(?s)^data: .*E0801.*write p=1 or p=0 in the URL")
         self.assertEqual(api.seen, [])
-        self.assertRegex(self.ask("end"), "^data: .*E0812")
-        self.assertEqual(self.ask("meant"), "[1]")
+        self.assertEqual([self.ask("end"), self.ask("meant")], ["1\n", "[1]"])
+        self.drom.terminate()
+        self.assertEqual(self.drom.log().count("E0812"), 1)
 
-    def test_the_newer_strict_level_refuses_only_a_list_that_is_known_to_go_on(self):
+    def test_only_a_list_that_is_known_to_go_on_is_refused(self):
         pages = [{"data": [1], "next": "a"}, {"data": [2]}, {"data": [3], "kind": "list"}]
         apis = {"lost": lambda _: {"data": [1], "has_more": True}, "doubted": lambda _: {"data": [1], "after_cursor": "a"},
                 "short": lambda _: {"data": [1], "kind": "list"}, "proven": lambda _: pages.pop(0)}

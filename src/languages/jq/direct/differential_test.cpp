@@ -237,10 +237,23 @@ uint64_t setting(const char* name, uint64_t fallback) {
   return text ? std::strtoull(text, nullptr, 10) : fallback;
 }
 
-// Also tells apart the kinds of numbers, and objects that ignore case.
+// libjq finds the spelling of a number by its value, so only the digits of long numbers are compared.
+// NOLINTNEXTLINE(misc-no-recursion): as deep as a generated document
+Value without_spellings(Value value) {
+  constexpr size_t kDigitsOfDouble = 15;
+  if (value.is_list())
+    for (Value& item : value.list()) item = without_spellings(std::move(item));
+  if (value.is_object())
+    for (auto& [name, member] : value.object()) member = without_spellings(std::move(member));
+  if (!value.is_number()) return value;
+  const bool is_long = value.to_text().size() > kDigitsOfDouble;
+  return is_long ? Value("#" + value.to_text()) : Value(*value.to_double() + 0.0);
+}
+
+// Also tells apart texts, bytes and times, and objects that ignore case.
 std::string exact_form(const Value& value) {
   std::string out;
-  append_exact(out, value, 0);
+  append_exact(out, without_spellings(value), 0);
   return out;
 }
 

@@ -28,7 +28,7 @@ TEST(JqDirect, RunsEverydayPrograms) {
       const auto& [text, outputs] : std::initializer_list<std::pair<const char*, const char*>>{
           {"{id, kg: (.lines | map(.n * .kg) | add)}", R"([{"id":9007199254740993,"kg":6}])"},
           {R"~("\(.id) to \(.to[:3] | ascii_upcase)")~", R"(["9007199254740993 to ZOë"])"},
-          {".lines[] | select(.n > 1 and .sku != null) | .kg", "[1.5,0.25]"},
+          {".lines[] | select(.n > 1 and .sku != null) | .kg", "[1.50,0.25]"},
           {".lines | map(.n / 2 | . / 2)", "[[0.5,0.25,1]]"},
           {".lines | group_by(.sku) | map({(.[0].sku): length}) | add", R"([{"x":2,"y":1}])"},
           {"reduce .lines[] as {$sku, $n} ({}; .[$sku] += $n)", R"([{"x":6,"y":1}])"},
@@ -69,7 +69,7 @@ TEST(JqDirect, FlattensAnOrder) {
        R"(. as $in | reduce paths(scalars) as $p ({}; .[$p | join(".")] = ($in | getpath($p))))",
        R"([leaf_paths as $p | {($p | join(".")): getpath($p)}] | add)"}) {
     EXPECT_EQ(verdict(text, order),
-              R"([{"id":9007199254740993,"lines.0.sku":"x","lines.0.kg":1.5}])")
+              R"([{"id":9007199254740993,"lines.0.sku":"x","lines.0.kg":1.50}])")
         << text;
     EXPECT_EQ(verdict(text + " | length", large), "[1500]") << text;
   }
