@@ -23,7 +23,6 @@ sys.path.append(str(ROOT / "tests/system"))
 from ports import free_port  # noqa: E402
 from rig import Process, until, until_equal  # noqa: E402
 
-os.environ |= {"DROM_STRICT": "0.5", "DROM_DEFAULTS": "0.5"}  # for every example and command
 
 PROGRAM = ""
 TESTS = Path(__file__).resolve().parent
@@ -123,6 +122,8 @@ class Docs(unittest.TestCase):
                 if tests:
                     result = drom("test", ".", cwd=folder)
                     self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+                    if "warning:" not in tests:
+                        self.assertNotIn("warning[E08", result.stdout + result.stderr)
             for name, text in route_files(page).items():
                 if name not in tests and not OUTSIDE.search(text):
                     with self.subTest(page=page.name, example=name):

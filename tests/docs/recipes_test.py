@@ -1,7 +1,6 @@
 """Each recipe has the common form, passes its proof, and is found by `drom doc`. docs_test.py runs their tests.
 
 Argument: the program `drom`."""
-import os
 import re
 import subprocess
 import sys
@@ -16,8 +15,7 @@ SCREEN = 66  # lines
 
 
 def drom(*arguments, **options):
-    environment = os.environ | {"DROM_STRICT": "0.5", "DROM_DEFAULTS": "0.5"}
-    return subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, env=environment, timeout=600, **options)
+    return subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, timeout=600, **options)
 
 
 class Recipes(unittest.TestCase):

@@ -246,7 +246,7 @@ class Postgres(Sqlite):
 
     def test_a_query_before_the_block_sees_the_row_before(self):
         self.poll('to: "sql:SELECT count(*) FROM notes?outputType=SelectOne", '
-                  'transacted: {batch: 50, steps: [to: "sql:INSERT INTO notes VALUES (:#${body})"]}')
+                  'transacted: {batch: 200, steps: [to: "sql:INSERT INTO notes VALUES (:#${body})"]}')
         until_equal(lambda: self.ids("notes"), list(range(ROWS)), pause=0.1)
         self.assertIn("could read what the route writes for an earlier message", self.db.log())
 

@@ -149,7 +149,6 @@ class Guesses(unittest.TestCase):
         (self.folder / "t.txt").write_text("Dear {{body}}")
         (self.folder / "t.json").write_text('{ "a": "say \\"{{{header.a}}}" }')
         (self.folder / "whole.json").write_text('{ "a": {{{header.a}}} }')
-        collect = "split: { jsonpath: '$[*]', aggregationStrategy: GroupedBody, steps: [%s] }"
         rows = "split: { json: [{ a: 1, b: 2 }, { b: 3 }], steps: [marshal: { csv: { %s } }] }"
         ids = "setVariable: { name: ids, json: [a] }"
         xml, phones = "setBody: { constant: '<o><i><n>1</n></i></o>' }", "$.p[?(@.t == 1)].n"
@@ -157,8 +156,6 @@ class Guesses(unittest.TestCase):
             ("E0811", [ids], """setHeader: { name: a, jq: 'variable("ids")' }""", """setBody: { jq: 'variable("ids") | fromjson' }"""),
             ("E0811", [ids], """setHeader: { name: a, jq: 'variable("ids") | length | log10' }""", "setBody: { jq: body }"),
             ("E0818", ["""setHeader: { name: a, constant: '"hi"' }"""], "to: 'mustache:t.json'", "to: 'mustache:whole.json'"),
-            ("E0821", ["setBody: { constant: '[ ]' }"], collect % "filter: { simple: '${body} > 1', steps: [log: a] }",
-             collect % "filter: { simple: '${body} <= 1', steps: [setBody: { simple: '${null}' }] }"),
             ("E0809", [], rows % "", rows % "header: 'a,b'"),
             ("E0803", [xml], "setHeader: { name: a, xpath: //n }", "setHeader: { name: a, xpath: //n/text() }"),
             (
@@ -235,6 +232,11 @@ class Guesses(unittest.TestCase):
             with self.subTest(wrong):
                 self.write_steps(*given, wrong, cured, caught=True)
                 self.assertEqual(self.found("test", "."), [(code, str(6 + len(given)))])
+
+    def test_a_filter_that_keeps_no_part_out_of_the_list_is_refused(self):
+        collect = "split: { jsonpath: '$[*]', aggregationStrategy: GroupedBody, steps: [filter: { simple: '${body} > 1', steps: [%s] }] }"
+        self.write_steps(collect % "log: a", collect % "setBody: { simple: '${null}' }")
+        self.assertEqual(self.found("validate", ".", code=78), [("E0821", "6")])
 
     def test_a_secret_that_is_compared_is_reported(self):
         (self.folder / "application.properties").write_text("hook.token=hunter2\nkind=a\n")

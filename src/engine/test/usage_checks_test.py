@@ -218,7 +218,7 @@ class NoEffect(Case):
 
     def test_an_option_without_the_one_that_it_needs(self):
         for use, uri, setting in (
-            (route, "file:in?readLockMinAge=1m", "readLock=changed"),
+            (route, "file:in?readLock=none&readLockMinAge=1m", "readLock=changed"),
             (route, "file:in?maxDepth=2", "recursive=true"),
             (route, "file:in?idempotentKey=${file:name}", "idempotent=true"),
             (route, "file:in?startingDirectoryMustExist=true", "autoCreate=false"),

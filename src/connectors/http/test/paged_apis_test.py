@@ -1,4 +1,4 @@
-"""Paging through mocks of nine public APIs, in a strict project. Each names the documentation that it follows.
+"""Paging through mocks of nine public APIs. Each names the documentation that it follows.
 Argument: the program `drom`."""
 
 import json
