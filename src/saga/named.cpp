@@ -82,7 +82,8 @@ class NamedSaga final : public AsyncProcessor {
 
   async<Result<void>> start(Exchange& exchange, Scope& scope) {
     Result<std::string> key = written_correlation(exchange, scope);
-    if (key && tenant_of(exchange)) key = co_await own_correlation(node_, name_, *key, exchange);
+    if (key && tenant_of(exchange))
+      key = co_await own_correlation(node_, name_, *key, exchange, true);
     if (!key) co_return key.error();
     const std::string& correlation = *key;
     const Result<std::shared_ptr<Run>> first = first_run(correlation, exchange, scope);

@@ -151,7 +151,8 @@ class Transactions(unittest.TestCase):
         keep = 'setVariable: { name: "{{name}}", simple: "${body[id]}" }'
         ask = 'to: { uri: "sql:SELECT CAST(:#id AS integer) FROM work LIMIT 1?outputType=SelectOne", variableReceive: "{{name}}" }'
         insert = 'to: "sql:INSERT INTO items (id) VALUES (:#${variable.global:id})"'
-        for steps in (keep, "transacted: { batch: 500 }"), (ask, "transacted: { batch: 500 }"), ("transacted: { batch: 500 }", ask):
+        block = "transacted: { batch: 500, suppressWarnings: unlike-camel }"
+        for steps in (keep, block), (ask, block), (block, ask):
             with self.subTest(steps):
                 ids, _ = self.poll(self.POLL % ", ".join([*steps, insert]), ["-Dname=global:id"])
                 self.assertEqual(ids, [n for n in range(1, 101) if n != 60])
@@ -162,10 +163,10 @@ class Transactions(unittest.TestCase):
         self.assertEqual(self.poll(self.POLL % (insert % "done = 1")), ([101], 1))
         self.assertEqual(self.poll(self.POLL % (insert % "id = 0")), (list(range(101, 201)), 1))
 
-    def test_two_blocks_are_both_refused(self):
+    def test_two_blocks_are_both_warned_of(self):
         self.prepare(self.POLL % f"{self.STORE}, {self.STORE}")
         said = drom(self.db.folder, "validate", "routes.yaml").stderr
-        self.assertEqual(re.findall(r"error\[(.*?)\].*`batch` has no effect", said), ["E0821", "E0821"])
+        self.assertEqual(re.findall(r"warning\[(.*?)\].*`batch` has no effect", said), ["E0821", "E0821"])
 
     def test_small_files_fill_a_batch(self):
         self.prepare(f'\n- from: {{ uri: "file:{{{{in}}}}?initialDelay=0", steps: [unmarshal: {{ json: {{}} }}, {self.STORE}] }}')

@@ -19,6 +19,7 @@ def tables(db):
 def route(name, uri, steps, handlers=(), **parameters):
     own = {key: value for one in handlers for key, value in one.items() if key == "errorHandler"}
     clauses = [one for one in handlers if "errorHandler" not in one]
+    own["suppressWarnings"] = "unsafe-combination/outage-dead-letters"  # every handler meets every source
     return {"route": {"id": name, **own, "from": {"uri": uri, "parameters": parameters, "steps": clauses + steps}}}
 
 

@@ -99,9 +99,31 @@ class EarlierWork(unittest.TestCase):
         self.assertEqual(new.stop(), 0)
         self.start(SAGAS.replace("#SUPPRESSED", "suppressWarnings: mixed-kinds"))
         self.saga("retry", "order/action", "order/choice")
-        self.saga("cancel", "order/cancelled", "--yes")
+        self.saga("compensate", "order/cancelled")
         until_equal(self.statuses, fresh | {"action": "completed", "choice": "completed", "cancelled": "compensated"})
         self.assertEqual(len(self.calls), 3)
+
+    def test_a_condition_from_earlier_routes_is_still_refused_until_it_is_accepted(self):
+        service = self.start(SAGAS)
+        service.request("POST", "/start/a", json.dumps({"by": "choice", "total": "$5"}))
+        self.assertEqual(service.stop(), 0)
+        changed = SAGAS.replace("== 'choice' &&", "== 'nothing' &&")
+        service = self.start(changed)
+        service.request("POST", "/pay/a", "paid")
+        until_equal(self.statuses, {"a": "completion_failed"})
+        self.assertEqual(service.stop(), 0)
+        self.start(changed.replace("#SUPPRESSED", "suppressWarnings: mixed-kinds"))
+        self.saga("retry", "order/a")
+        until_equal(self.statuses, {"a": "completed"})
+
+    def test_a_row_with_further_fields_parks_a_stored_saga(self):
+        routes = SAGAS.replace("""validate: { simple: "${variable.order[total]} <= 1000" }""",
+                               """setBody: { constant: "1,2" }, unmarshal: { csv: { header: a, useMaps: true } }""")
+        old = self.start(routes, released_program(self.folder, settings=""))
+        old.request("POST", "/start/a", "{}")
+        self.assertEqual(old.stop(), 0)
+        self.start(routes).request("POST", "/pay/a", "paid")
+        until_equal(self.statuses, {"a": "completion_failed"})
 
     def test_a_kept_send_has_the_headers_that_its_release_would_have_sent(self):
         self.status = 503

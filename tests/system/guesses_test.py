@@ -151,7 +151,7 @@ class Guesses(unittest.TestCase):
         (self.folder / "whole.json").write_text('{ "a": {{{header.a}}} }')
         rows = "split: { json: [{ a: 1, b: 2 }, { b: 3 }], steps: [marshal: { csv: { %s } }] }"
         ids = "setVariable: { name: ids, json: [a] }"
-        xml, phones = "setBody: { constant: '<o><i><n>1</n></i></o>' }", "$.p[?(@.t == 1)].n"
+        xml = "setBody: { constant: '<o><i><n>1</n></i></o>' }"
         for code, given, wrong, cured in (
             ("E0811", [ids], """setHeader: { name: a, jq: 'variable("ids")' }""", """setBody: { jq: 'variable("ids") | fromjson' }"""),
             ("E0811", [ids], """setHeader: { name: a, jq: 'variable("ids") | length | log10' }""", "setBody: { jq: body }"),
@@ -165,12 +165,6 @@ class Guesses(unittest.TestCase):
                 "setHeader: { name: a, jq: .i.n }",
             ),
             ("E0803", [xml, "unmarshal: { jacksonXml: {} }"], "log: '${body.i.size()}'", "log: '${body.size()}'"),
-            (
-                "E0803",
-                ["setBody: { json: { p: [] } }"],
-                f"setHeader: {{ name: a, jsonpath: '{phones}' }}",
-                f"log: 'a ${{jsonpath({phones})[0]}}'",
-            ),
             (
                 "E0803",
                 ["setHeader: { name: a, constant: 'true' }"],
@@ -237,6 +231,10 @@ class Guesses(unittest.TestCase):
         collect = "split: { jsonpath: '$[*]', aggregationStrategy: GroupedBody, steps: [filter: { simple: '${body} > 1', steps: [%s] }] }"
         self.write_steps(collect % "log: a", collect % "setBody: { simple: '${null}' }")
         self.assertEqual(self.found("validate", ".", code=78), [("E0821", "6")])
+
+    def test_a_filter_of_jsonpath_as_one_value_is_refused(self):
+        self.write_steps("setHeader: { name: a, jsonpath: '$.p[?(@.t == 1)].n' }", "log: 'a ${jsonpath($.p[?(@.t == 1)].n)[0]}'")
+        self.assertEqual(self.found("validate", ".", code=78), [("E0803", "6")])
 
     def test_a_secret_that_is_compared_is_reported(self):
         (self.folder / "application.properties").write_text("hook.token=hunter2\nkind=a\n")

@@ -82,10 +82,9 @@ class Settings(Project):
     def test_a_project_with_settings_of_the_last_release_runs_with_a_warning(self):
         names = {"drom.defaults", "drom.strict", "drom.handlerScope", "drom.https.port", "Drom.fastPaths"}
         self.assertEqual(self.unknown(names), names)
-                self.assertIn("did you mean 'drom.http.port'", self.drom("validate", "."))
+        self.assertIn("did you mean 'drom.http.port'", self.drom("validate", "."))
         lines = self.drom("run", ".", "--max-seconds", "1", "--log-format", "json").splitlines()
         self.assertIn("drom.strict has no effect", "".join(json.loads(line)["message"] for line in lines))
-
 
 
 class Handlers(Project):

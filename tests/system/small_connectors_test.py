@@ -59,7 +59,7 @@ class SmallConnectors(unittest.TestCase):
         poll, write = f"poll: 'file:{self.data}?fileName=rate&noop=true&idempotent=false'", f"to: 'file:{self.data}/out'"
         service = self.serve(f"- from: {{uri: 'platform-http:/copy', steps: [{poll}, {write}]}}\n"
                              f"- from: {{uri: 'platform-http:/order', steps: [{poll}, setBody: {{constant: tea}}, {write}]}}")
-        for path, status in ("/copy", 200), ("/order", 400):
+        for path, status in ("/copy", 200), ("/order", 500):
             self.assertEqual((service.request("GET", path)[0], (self.data / "out/rate").read_text()), (status, "2"))
         self.assertIn("has looked up", service.log())
 

@@ -26,8 +26,7 @@ class StepWarnings(unittest.TestCase):
         said = validate(warned + quiet)
         if "this build" in said:
             self.skipTest(said)
-                self.assertNotRegex(said, r"error\[(?!E08)")
-
+        self.assertNotRegex(said, r"error\[(?!E08)")
         found = sorted((int(line), one) for one, line in re.findall(r"error\[(E08\d\d)\].*?a\.yaml:(\d+)", said, re.DOTALL))
         self.assertEqual(found, [(i + 1, code) for i in range(len(warned))], said)
 

@@ -221,10 +221,9 @@ class Work(Case):
         self.assertEqual(self.checked("stores")["stores"][0]["counts"]["dead"], 1)
         until(lambda: self.checked("timeline", q="42")["moments"])
         (item,) = self.checked("items", store="outbox:orders", cause=group["cause"])["items"]
-                self.assertEqual(self.checked("summary", store="outbox:orders")["rows"][0]["dead"], 1)
+        self.assertEqual(self.checked("summary", store="outbox:orders")["rows"][0]["dead"], 1)
         self.assertEqual(self.checked("record", store="outbox:orders", id=item["id"])["record"]["key"], "42")
         body = self.checked("item", store="outbox:orders", id=item["id"])["messages"][0]["body"]
-
         selection = {"store": "outbox:orders", "ids": [item["id"]], "dryRun": True, "actor": "ada", "reason": "a typo"}
         dropped = self.checked("jobs", selection | {"action": "discard"})
         self.assertEqual(self.checked("jobs/cancel", {"id": dropped["id"]})["state"], "cancelled")

@@ -56,7 +56,8 @@ void add_saga(CLI::App& app, int& exit_code) {
   one.asks(operate::show_rows, exit_code, ask_tables(kSagaTables));
 
   for (const auto& [name, doc] :
-       {std::pair("retry", "Retries sagas now; without a name or a state the parked ones"),
+       {std::pair("retry",
+                  "Retries sagas now; with --all or a filter, but no state, the parked ones"),
         std::pair("compensate", "Compensates open sagas"),
         std::pair("abandon", "Ends sagas without further calls")}) {
     operate::Verb verb = add(name, doc, "order/42");

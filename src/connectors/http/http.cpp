@@ -18,6 +18,7 @@
 #include "net/http/client/status_error.hpp"
 #include "net/http/wire/header_rules.hpp"
 #include "rt/files/file_source.hpp"
+#include "spi/attachments/failed_answer.hpp"
 #include "spi/call_record.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
@@ -201,7 +202,7 @@ class HttpProducer final : public Producer,
     const bool missing =
         out->method == "DELETE" && (status == 404 || status == 410) && !options_.is_ok(status);
     if (missing && is_gone_already(deleted, status, exchange, course, scope)) {
-      take(exchange, std::move(*response));
+      take(exchange, std::move(*response), true);
     } else if (!options_.is_ok(response->status) && course.of_policy) {
       fail_attempt(exchange, std::move(*response), *course.of_policy, scope);
     } else if (!options_.is_ok(response->status) && options_.throw_on_failure) {
@@ -210,7 +211,7 @@ class HttpProducer final : public Producer,
                                             sent_header(exchange.message.headers, kIdempotencyKey));
       fail(exchange, std::move(*response), keyed, scope);
     } else {
-      take(exchange, std::move(*response));
+      take(exchange, std::move(*response), options_.is_ok(status));
     }
     if (missing && !deleted.empty() && exchange.failed() && exchange.error->hint.empty())
       exchange.error->hint = DeleteLog::kFirstMissHint + std::to_string(status);
@@ -350,12 +351,12 @@ class HttpProducer final : public Producer,
     if (!options_.throw_on_failure)
       attempt.accept = [this, response](Exchange& given_up) {
         forget_failed_answer(given_up);
-        take(given_up, response);
+        take(given_up, response, false);
       };
     fail(exchange, std::move(response), attempt.repeatable, scope);
   }
 
-  void take(Exchange& exchange, Response response) const {
+  void take(Exchange& exchange, Response response, bool succeeded) const {
     Message& message = exchange.message;
     if (!options_.copy_headers) message.headers.clear();
     forget_answered(message.headers);
@@ -373,6 +374,13 @@ class HttpProducer final : public Producer,
     const bool none = response.body.empty() || options_.ignore_response_body;
     message.body = none ? Value() : received_body(Bytes(std::move(response.body)), type);
     message.described = BodyMark(message.body, message.stream);
+    const bool is_error = response.status >= 400;
+    FailedAnswer::note(exchange, response.status, is_error && !succeeded ? message.body : Value());
+    // An error that counts as a success is not for the route's caller.
+    if (is_error && succeeded)
+      message.headers.set_origin_if(HeaderOrigin::server, [](const Headers::Entry& entry) {
+        return entry.origin == HeaderOrigin::parameter && entry.first == "CamelHttpResponseCode";
+      });
   }
 
   void fail(Exchange& exchange, Response response, bool repeatable, Scope& scope) const {
@@ -391,10 +399,10 @@ class HttpProducer final : public Producer,
     if (status == 407) error.hint += "check proxyAuthUsername and proxyAuthPassword";
     response.body.resize(std::min(response.body.size(), kErrorBodyMax));
     exchange.properties.set("CamelHttpResponseCode", Value(status));
-    exchange.properties.set(
-        "CamelHttpResponseBody",
-        received_body(Bytes(without_secrets(std::move(response.body), scope.env)),
-                      response.headers.text("Content-Type")));
+    const Value body = received_body(Bytes(without_secrets(std::move(response.body), scope.env)),
+                                     response.headers.text("Content-Type"));
+    exchange.properties.set("CamelHttpResponseBody", body);
+    FailedAnswer::note(exchange, status, status >= 400 && !body.raw().empty() ? body : Value());
     exchange.fail(std::move(error));
   }
 

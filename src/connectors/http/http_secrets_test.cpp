@@ -52,7 +52,7 @@ TEST_F(HttpHeaders, AServerKeepsItsOwnSecretsToo) {
   ScriptedServer& server =
       serve({answer(200, "Set-Cookie: s=1\r\nX-Auth-Token: t\r\nX-Rate: 9\r\n", "a"), answer(200),
              answer(200)});
-  Exchange first = send_to(server);
+  Exchange first = send_to(server, {{"returnHeaders", "*"}});
   EXPECT_EQ(first.message.headers.text("X-Auth-Token"), "t");
   Exchange second =
       send_to(server, {{"forwardCredentials", "true"}, {"forwardHeaders", "*"}}, first.message);

@@ -4,6 +4,7 @@
 #include "model/header_nature.hpp"
 #include "net/http/wire/header_rules.hpp"
 #include "spi/attachments/call_headers.hpp"
+#include "spi/attachments/failed_answer.hpp"
 #include "spi/call_id.hpp"
 #include "spi/lazy_rows.hpp"
 
@@ -90,6 +91,8 @@ Result<void> AnswerCheck::report_stale(const Stale& stale, Headers& headers,
 
 Result<void> AnswerCheck::report(Exchange& exchange, const EvalScope& scope) const {
   Message& message = exchange.message;
+  if (const int failed = FailedAnswer::status_of(exchange); failed && !chosen_status(message))
+    message.headers.set(kStatusHeader, failed);
   Result<void> allowed;
   for (const auto& [name, step] : returned_credentials(exchange)) {
     const std::string what = "the header '" + name + "' was set for the service of step '" + step +

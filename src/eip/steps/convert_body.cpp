@@ -3,6 +3,7 @@
 #include "base/charset.hpp"
 #include "eip/body_type.hpp"
 #include "expr/variables.hpp"
+#include "spi/attachments/failed_answer.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -34,7 +35,7 @@ class ConvertBody final : public Processor {
       Result<Value> converted =
           charset_.empty() ? convert(body, type_) : convert_in(charset_, body, type_);
       if (converted.ok()) {
-        body = std::move(*converted);
+        FailedAnswer::convert_body(exchange, std::move(*converted));
       } else if (mandatory_) {
         exchange.fail(std::move(converted.error()));
       } else {

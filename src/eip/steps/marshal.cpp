@@ -5,6 +5,7 @@
 #include "eip/steps/marshal/written_rows.hpp"
 #include "model/attachment.hpp"
 #include "model/element_tree.hpp"
+#include "spi/attachments/failed_answer.hpp"
 #include "spi/fetching_format.hpp"
 #include "spi/lazy_rows.hpp"
 #include "spi/route_graph.hpp"
@@ -30,7 +31,7 @@ class Marshal final : public Processor {
         continue;
       } else if (Result<Value> text =
                      format_->marshal_with_headers(message.body, message.headers)) {
-        message.body = std::move(*text);
+        FailedAnswer::convert_body(exchange, std::move(*text));
       } else {
         exchange.fail(std::move(text.error()));
         continue;
@@ -76,7 +77,7 @@ class Unmarshal final : public Processor {
       }
       Result<Value> read = format_->unmarshal_with_headers(body, exchange.message.headers);
       if (read.ok()) {
-        body = std::move(*read);
+        FailedAnswer::convert_body(exchange, std::move(*read));
         if (reads_elements_) mark_elements(exchange);
       } else {
         exchange.fail(std::move(read.error()));

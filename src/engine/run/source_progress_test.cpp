@@ -40,7 +40,9 @@ TEST_F(StallRule, NamesTheRouteThatAHungMessageHasEntered) {
 TEST_F(StallRule, ACallCanTakeAsLongAsItsWrittenTimeout) {
   add_slow_step("slow", 400);
   route("a", once, "to: {id: call, uri: 'direct:slow?timeout=5m'}");
-  route("b", once, "toD: {id: call, uri: 'direct:${body ?: slow}', parameters: {timeout: 200s}}");
+  route(
+      "b", once,
+      "toD: {id: call, uri: 'direct:${header.none}slow', suppressWarnings: missing-part, parameters: {timeout: 200s}}");
   route("c", once, "recipientList: {constant: 'direct:slow?timeout=6m'}");
   route("slow", "direct:slow", "process: {ref: slow}");
   start();

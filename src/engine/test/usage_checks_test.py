@@ -49,10 +49,16 @@ class Case(unittest.TestCase):
             self.assertEqual((status, re.findall(r"error\[(E08\d\d)\]", said)), (78, [self.code]), said)
             self.assertIn(words, said)
 
+    def advises(self, words, *items):
+        status, said = validate(*items)
+        with self.subTest(words):
+            self.assertEqual((status, re.findall(r"warning\[(E08\d\d)\]", said)), (0, [self.code]), said)
+            self.assertIn(words, said)
+
     def is_quiet(self, *items, properties=()):
         status, said = validate(*items, properties=properties)
         with self.subTest():
-            self.assertEqual(status, 0, said)
+            self.assertEqual((status, "[E08" in said), (0, False), said)
 
 
 class OtherSide(Case):
@@ -218,7 +224,6 @@ class NoEffect(Case):
 
     def test_an_option_without_the_one_that_it_needs(self):
         for use, uri, setting in (
-            (route, "file:in?readLock=none&readLockMinAge=1m", "readLock=changed"),
             (route, "file:in?maxDepth=2", "recursive=true"),
             (route, "file:in?idempotentKey=${file:name}", "idempotent=true"),
             (route, "file:in?startingDirectoryMustExist=true", "autoCreate=false"),
@@ -231,6 +236,8 @@ class NoEffect(Case):
         ):
             self.refuses("works only with " + setting, SQLITE, use(uri))
             self.is_quiet(SQLITE, use(f"{uri}&{setting}"))
+        self.refuses("works only with readLock=changed", route("file:in?readLock=none&readLockMinAge=1m"))
+        self.is_quiet(route("file:in?readLockMinAge=1m"))
         self.is_quiet(route("file:in?maxDepth=2"), properties=["camel.component.file.recursive=true"])
 
     def test_the_handler_of_a_block_that_always_joins_another(self):
@@ -250,10 +257,10 @@ class NoEffect(Case):
             self.is_quiet(SQLITE, route("seda:in", step))
         for words, *steps in (("the `threads` at r.yaml:2", {"threads": {}}, *block), ("a transaction for each message", plain, *block),
                               ("which this block joins", plain, split(*block))):
-            self.refuses(words, SQLITE, route("seda:in", *steps))
+            self.advises(words, SQLITE, route("seda:in", *steps))
             self.is_quiet(SQLITE, route("seda:in", *steps), properties=["size=1"])
         self.is_quiet(SQLITE, route("direct:b", *block), sender("direct:b"))
-        self.refuses("called for one message", SQLITE, route("direct:b", *block), sender({"enrich": {"constant": "direct:b"}}))
+        self.advises("called for one message", SQLITE, route("direct:b", *block), sender({"enrich": {"constant": "direct:b"}}))
         for steps in ([split(*block)], [block[0], split(write)]):
             self.is_quiet(SQLITE, route("direct:b", *steps), sender("direct:b"))
         for steps in (block, [{"step": {"steps": block}}], [block[0], {"filter": some | {"steps": [write]}}]):
@@ -261,7 +268,7 @@ class NoEffect(Case):
 
     def test_a_step_beside_the_block_is_named(self):
         routes = SQLITE, route("seda:in", {"delay": {"constant": 1}}, {"transacted": {"batch": 100}}, {"to": "sql:DELETE FROM t"})
-        self.assertRegex(validate(*routes)[1], r"(?s)error\[E0821\].*the `delay` at r.yaml:2")
+        self.assertRegex(validate(*routes)[1], r"(?s)warning\[E0821\].*the `delay` at r.yaml:2")
 
 
 class LiteralText(Case):

@@ -5,6 +5,7 @@
 
 #include "base/in_place.hpp"
 #include "config/option_value.hpp"
+#include "expr/guess.hpp"
 #include "formats/csv/layout.hpp"
 
 namespace drom::csv {
@@ -160,11 +161,13 @@ Result<Value> Table::to_map(List& fields, const Reader& reader) const {
       if (!names_[i].empty() || i == last_unnamed_)
         InPlace::append(out, names_[i]) = std::move(fields[i]);
     } else if (!options_.ignores_extra_fields && !trimmed(fields[i].raw()).empty()) {
-      return reader.row_error(
+      Error error = reader.row_error(
           "the row has " + std::to_string(fields.size()) + " fields, the header has " +
               std::to_string(names_.size()),
           "check `delimiter` and the quotes; skipTitle or skipLines skip a title above the header; "
           "ignoreExtraFields drops the rest of a row");
+      error.type = rule_of(Guess::lossy_conversion).code;
+      return error;
     }
   }
   return row;

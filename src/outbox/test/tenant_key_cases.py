@@ -106,3 +106,16 @@ class KeyCases:
         self.noted_for_all("one", self.prefix + "a/both")
         dead = until(lambda: self.cluster.sql("SELECT last_error FROM outbox_callbacks WHERE status = 'dead'"), "the refusal")
         self.assertIn("2 tenants have a saga 'trip'", " ".join(dead[0]))
+
+    def test_an_early_signal_without_a_tenant_reaches_the_saga_that_starts_later(self):
+        self.add("a", "B-2")
+        old = self.keyed("none")
+        self.send("a", "pay", "stored", "1")
+        until(lambda: self.cluster.count("drom_saga_event") == 1, "the early signal")
+        self.assertEqual(old.stop(), 0)
+        self.keyed("keys")
+        self.cluster.sql("INSERT INTO outbox_callbacks (payload) VALUES ('2')")
+        until(lambda: self.cluster.count("drom_saga_event") == 2, "the early callback")
+        for key in "1", "2":
+            self.send("a", "book", key=key)
+        self.noted_for_all("stored", "2")

@@ -227,10 +227,10 @@ class Resilience(unittest.TestCase):
         self.assertIn("write true, false or", said)
 
     def test_without_policies_the_name_is_a_query_parameter(self):
-        self.start([], fixed=[self.to()], computed=[self.to("toD", "${header.none ?: ''}")])
-        for page in ("/fixed", "/computed"):
+        self.start([], fixed=[self.to()], computed=[self.to("toD", "${header.none ?: 0}")])
+        for page, path in ("/fixed", "/"), ("/computed", "/0"):
             self.assertEqual(self.call(page), (200, 1))
-            self.assertEqual(self.target.seen[0][0], "/?resilience=p")
+            self.assertEqual(self.target.seen[0][0], path + "?resilience=p")
         self.assertIn("no resilience policy is declared", self.service.log())
 
 

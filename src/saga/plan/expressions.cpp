@@ -36,6 +36,7 @@ class MessageOnly final : public Expression {
     std::optional<std::string> environment(std::string_view) const override { return {}; }
     std::optional<std::string> property(std::string_view) const override { return {}; }
     std::string_view instance() const override { return outer.instance(); }
+    GuessSink* guess_sink() const override { return outer.guess_sink(); }
     const EvalEnv& outer;
   };
 
@@ -43,7 +44,7 @@ class MessageOnly final : public Expression {
 };
 
 // Null unless a built-in language can compile it without files, beans and plugins.
-ExpressionPtr compile(const Value& source) {
+ExpressionPtr compile(const Value& source, const Expression::WrittenAs& written_as = {}) {
   ExpressionOptions options;
   if (const Value given = field(source, "options"); given.is_object())
     for (const auto& [name, value] : *given.as_object())
@@ -54,6 +55,7 @@ ExpressionPtr compile(const Value& source) {
       field(source, "language").raw(), field(source, "text").raw(),
       use == "condition" ? ExpressionUse::predicate : ExpressionUse::value, options, ignored);
   if (!out) return nullptr;
+  out->written_as.where = written_as.where;
   return std::make_shared<MessageOnly>(use == "list" ? keeping_results_whole(out) : out);
 }
 
@@ -101,7 +103,11 @@ Result<void> Expressions::check(const Definition& definition) {
     for (const Value& stored : step.expressions) {
       if (stored.is_null() || known_.contains(key_of(stored))) continue;
       const Value source = field(stored, "source");
-      const ExpressionPtr compiled = source.is_null() ? nullptr : compile(source);
+      // Its guesses are reported, and can be accepted, at the expression that has taken its place.
+      const auto heir = known_.find(field(stored, "place").to_text());
+      const Expression::WrittenAs written_as =
+          heir == known_.end() ? Expression::WrittenAs() : heir->second->written_as;
+      const ExpressionPtr compiled = source.is_null() ? nullptr : compile(source, written_as);
       if (!compiled)
         return Error(ErrorKind::config,
                      "its step '" + step.name + "' needs the expression of '" +

@@ -1,5 +1,6 @@
 #include "saga/run/correlation.hpp"
 
+#include <algorithm>
 #include <set>
 
 #include "durable/stored_message.hpp"
@@ -13,6 +14,12 @@ namespace {
 constexpr const char* kFirstInput = R"(SELECT s.created_at, t.input
 FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq = 0
 WHERE s.service = $1{text} AND s.name = $2{text} AND {EXACT s.correlation = $3{text}})";
+
+constexpr const char* kEarlySignals = R"(SELECT correlation, event, message_id FROM drom_saga_event
+WHERE service = $1{text} AND name = $2{text} AND correlation IN ($3{text}, $4{text}))";
+constexpr const char* kMoveSignal = R"(UPDATE drom_saga_event SET correlation = $4{text}
+WHERE service = $1{text} AND name = $2{text} AND {EXACT correlation = $3{text}}
+  AND event = $5{text} AND message_id = $6{text})";
 
 constexpr size_t kKeysInStatement = 16;
 constexpr const char* kAmong =
@@ -40,6 +47,22 @@ async<Result<std::set<std::string>>> stored_among(Node& node, const std::string&
   co_return out;
 }
 
+// Signals that have come without a tenant and before their saga go to the first saga with their key.
+async<Result<void>> adopt_signals(Node& node, const std::string& name, const std::string& from,
+                                  const std::string& to, const sql::Rows& signals,
+                                  UnitOfWork* unit) {
+  std::vector<sql::Command> moves;
+  for (const List& row : signals.rows) {
+    const List twin{to, row[1], row[2]};
+    if (row[0].raw() == from && std::ranges::count(signals.rows, twin) == 0)
+      moves.push_back(
+          node.store.command(kMoveSignal, {node.options.service, name, from, to, row[1], row[2]}));
+  }
+  if (moves.empty()) co_return Result<void>();
+  const Result<std::vector<sql::Rows>> moved = co_await node.store.run(std::move(moves), unit);
+  co_return moved ? Result<void>() : moved.error();
+}
+
 }  // namespace
 
 Result<std::string> checked_correlation(const Exchange& exchange, std::string written,
@@ -50,16 +73,26 @@ Result<std::string> checked_correlation(const Exchange& exchange, std::string wr
 }
 
 async<Result<std::string>> own_correlation(Node& node, std::string name, std::string written,
-                                           const Exchange& exchange) {
+                                           const Exchange& exchange, bool starts) {
   const std::optional<FormerKey> former = FormerKey::of(exchange, written);
   const std::string current = tenant_key(exchange, std::move(written));
   if (!former) co_return current;
-  const sql::Command select =
-      node.store.command(kFirstInput, {node.options.service, name, former->key});
-  const Result<sql::Rows> found = co_await node.store.query(select, exchange.unit);
+  std::vector<sql::Command> selects{
+      node.store.command(kFirstInput, {node.options.service, name, former->key})};
+  if (starts)
+    selects.push_back(
+        node.store.command(kEarlySignals, {node.options.service, name, former->key, current}));
+  const Result<std::vector<sql::Rows>> found =
+      co_await node.store.run(std::move(selects), exchange.unit);
   if (!found) co_return found.error();
-  if (found->rows.empty()) co_return current;
-  const List& row = found->rows.front();
+  if (found->front().rows.empty()) {
+    Result<void> adopted;
+    if (starts)
+      adopted =
+          co_await adopt_signals(node, name, former->key, current, found->back(), exchange.unit);
+    co_return adopted ? Result<std::string>(current) : adopted.error();
+  }
+  const List& row = found->front().rows.front();
   // An ended saga has no input.
   const Result<Exchange> first = durable::restore_message(row[1].raw());
   const WallTime begun{milliseconds(sql::integer(row[0]))};
@@ -73,7 +106,7 @@ async<Result<std::string>> own_correlation(Node& node, std::string name, std::st
 async<Result<std::string>> addressed_correlation(Node& node, std::string name, std::string written,
                                                  const Exchange& exchange) {
   if (tenant_of(exchange) || node.tenants.places.empty())
-    co_return co_await own_correlation(node, std::move(name), std::move(written), exchange);
+    co_return co_await own_correlation(node, std::move(name), std::move(written), exchange, false);
   // Another process can have begun the saga for a tenant that this one has not seen yet.
   for (const bool anew : {false, true}) {
     std::set<std::string> keys{written};

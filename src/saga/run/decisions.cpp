@@ -69,6 +69,15 @@ Result<milliseconds> time_of_wait(Node& node, const Record& record, size_t rule,
   return zone ? time_left(*value, timeout, *zone, node.wall()) : zone.error();
 }
 
+// True for a refusal that the saga's own release or routes might not have made.
+bool is_refused_since(const Node& node, const Record& record, const Messages& messages,
+                      const Error& error) {
+  const auto current = node.named.find(record.address.name);
+  const bool outdated =
+      current == node.named.end() || current->second->hash != record.definition->hash;
+  return messages.is_new_refusal(error) || (outdated && is_guess_code(error.type));
+}
+
 // An error has changed nothing.
 Result<Messages::Output> decide_one(Node& node, Record& record, Messages& messages, size_t step) {
   if (record.rule(step).kind == Kind::loop) {
@@ -146,7 +155,7 @@ Result<void> decide_pending(Node& node, Record& record, Messages& messages) {
       record.step_errors[*step] = output.error().message();
       record.error = record.name(*step) + ": " + output.error().message();
       record.machine(node.options.policy)
-          .undecidable(*step, messages.is_new_refusal(output.error()));
+          .undecidable(*step, is_refused_since(node, record, messages, output.error()));
       node.shard.log.warn(record.address.name,
                           "saga " + record.title() + " has failed at " + record.error);
     }

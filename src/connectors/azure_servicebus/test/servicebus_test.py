@@ -217,7 +217,7 @@ class Receiving(Case):
         self.until(lambda: not subscription.all())
         (got,) = self.out.all()
         self.assertRegex(got.text, r"^i\|s\|0\|600000\|\|.")
-        self.assertEqual((got.id == "i", got.subject, got.ttl, got.correlation_id), (False, None, None, "c"))
+        self.assertEqual((got.id == "i", got.subject, got.ttl, got.correlation_id), (False, "s", 600000, "c"))
         self.assertEqual(got.application, {"servicebus.n": 1, "Diagnostic-Id": TRACE, "traceparent": TRACE})
         self.assertEqual(other.texts(), ["a"])
 

@@ -147,7 +147,7 @@ class PagedApis(PeerCase):
         self.begin(MISTAKES)
         for api in APIS:
             with self.subTest(api.__name__):
-                                before = self.metric("drom_guesses_total")
+                before = self.metric("drom_guesses_total")
                 answer = self.post("/" + api.__name__)[1]
                 if answer.startswith("["):  # a mistake that can be right only warns
                     self.assertGreater(self.metric("drom_guesses_total"), before)

@@ -161,7 +161,7 @@ class Paging(PeerCase):
             "failure": (CURSOR, [one | {"next": "a"}, {"error": "no"}], "data: page 2 .*`error`", ""),
             "partial": (CURSOR, [one | {"next": "a"}, {"data": [], "errors": [{"message": "no"}]}], "1", "the field `errors`"),
             "unasked": (CURSOR | flag, [one], "1", "`hasMore` finds nothing"),
-            "header": (CURSOR, [(200, one, {"Link": "<?a>; rel=next"})], "data: .*by: link", "by: link"),
+            "header": (CURSOR, [(200, one, {"Link": "<?a>; rel=next"})], "data: .*header Link", "by: link"),
             "misnamed": (CURSOR | {"itemsOptional": True}, [{"rows": [{"a": 1}]}], "0", "has another list"),
             "counted": (CURSOR, [one | {"next": "a", "total": 3}, {"data": [2], "total": 3}], "2", "fewer items .*`total`"),
             "stuck": ({"by": "offset", **DATA, **flag}, [more, more | {"data": []}], "data: page 2 .*no items", ""),
@@ -312,7 +312,7 @@ class Paging(PeerCase):
     def test_a_proof_asks_no_server(self):
         api = self.api(by_cursor)
         items = [beans(c=CURSOR), route("platform-http:/a", {"to": api.url + "?paging=c"}, streaming({"log": "item"}))]
-        ran = subprocess.run([sys.argv[1], "prove", self.write(items), "--body", "[1]"], capture_output=True, text=True,
+        ran = subprocess.run([sys.argv[1], "prove", self.write(items), "--body", "1"], capture_output=True, text=True,
                              timeout=PATIENCE_S, check=False)
         self.assertEqual((ran.returncode, api.seen), (0, []), ran.stdout + ran.stderr)
 

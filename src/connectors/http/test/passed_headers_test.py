@@ -91,7 +91,7 @@ class Provenance(HeaderCase):
         self.assertEqual(self.sent("404/proxy"), {name.lower() for name in CALLER} - {"authorization"})
         self.assert_quiet()
 
-    def test_the_unchanged_body_of_a_failed_call_keeps_its_status(self):
+    def test_the_body_of_a_failed_call_keeps_its_status(self):
         calls = {status: self.to(str(status), throwExceptionOnFailure=False) for status in (201, 400, 404, 429, 500, 503)}
         self.serve_all({str(status): [call, {"log": "called"}] for status, call in calls.items()} | {
             "handled": [calls[404], ROWS], "chosen": [calls[500], header("CamelHttpResponseCode", 502)],
@@ -102,6 +102,18 @@ class Provenance(HeaderCase):
             self.assertEqual((got, text, "X-Rate" in headers), (200 if status < 400 else status, b'{"from":"service"}', False))
         self.assertEqual([self.call(path)[0] for path in ("handled", "chosen", "file", "again", "stopped")], [200, 502, 200, 200, 503])
         self.assert_quiet()
+
+    def test_conversions_and_variables_keep_that_body_and_any_other_is_a_success(self):
+        failed, read, write = self.to("500", throwExceptionOnFailure=False), {"unmarshal": {"json": {}}}, {"marshal": {"json": {}}}
+        catch = {"exception": ["java.lang.Exception"], "steps": [body("${exchangeProperty.CamelHttpResponseBody}")]}
+        ways = [[failed], [{"to": failed["to"] | {"variableReceive": "v"}}, body("${variable.v}")],
+                [{"doTry": {"steps": [self.to("500")], "doCatch": [catch]}}]]
+        changes = [[], [{"convertBodyTo": "String"}], [read], [read, write], [{"convertBodyTo": "String"}, read, write, read]]
+        passed = [way + change for way in ways for change in changes]
+        own = [[*steps, {"setBody": {"json": {"from": "service"}}}] for steps in passed]
+        own += [[self.to("404", okStatusCodeRange="200-299,404"), *change] for change in changes]
+        self.serve_all({str(number): steps for number, steps in enumerate(passed + own)})
+        self.assertEqual([self.call(str(number))[0] for number in range(len(passed + own))], [500] * len(passed) + [200] * len(own))
 
 
 class Types(HeaderCase):
@@ -121,7 +133,7 @@ class Types(HeaderCase):
 class Stale(HeaderCase):
     def stale(self):
         aside = {"to": {"uri": self.services.url + "/200", "variableReceive": "v"}}
-        return {"status": [self.to("204"), ROWS], "type": [ROWS, {"marshal": {"json": {}}}, body("rows: ${body}")], "key": [header("X-API-Key", "k"), aside]}
+        return {"status": [self.to("204"), ROWS], "type": [ROWS, {"marshal": {"json": {}}}, body("rows:\n${body}")], "key": [header("X-API-Key", "k"), aside]}
 
     def test_a_stale_header_is_removed_from_the_answer(self):
         meant = {"uri": "platform-http:/meant", "suppressWarnings": "stale-header/answer-status"}

@@ -132,11 +132,11 @@ class Sqlite(unittest.TestCase):
             self.assertEqual(self.paths(), paths)
 
     def test_an_answer_without_a_body_leaves_the_message_for_the_next_step(self):
-        node = self.node(A, B.replace("URL/unb", "'URL/unb/${header.n}?was=${exchangeProperty.SagaResult}&httpMethod=PUT'"), C)
+        node = self.node(A, B.replace("URL/unb", "'URL/unb/${header.n}?was=${exchangeProperty.SagaResult ?: 0}&httpMethod=PUT'"), C)
         self.answers = {"a": 204, "b": 204, "c": 409}
         self.assertEqual(self.post(node, "/start?n=7", "order"), "compensated")
         self.assertEqual([(path, call["body"], call["content-type"]) for path, call in self.calls],
-                         [(path, "order", "text/plain") for path in ("a", "b", "c", "unc", "unb/7?was=", "una")])
+                         [(path, "order", "text/plain") for path in ("a", "b", "c", "unc", "unb/7?was=0", "una")])
 
     def test_a_call_that_kills_its_process_is_parked_and_its_neighbour_is_not(self):
         def began(body):

@@ -42,6 +42,7 @@ bool goes_into_answer(const Headers::Entry& entry, bool own_body) {
 const Value* chosen_status(const Message& message) {
   for (const Headers::Entry& entry : message.headers) {
     if (!iequals(entry.first, "CamelHttpResponseCode")) continue;
+    if (entry.origin == HeaderOrigin::server) return nullptr;
     if (entry.origin != HeaderOrigin::parameter) return &entry.second;
     const bool passes_failure =
         message.answer && message.has_its_own_body() && entry.second.to_int().value_or(0) >= 400;
