@@ -31,6 +31,8 @@ void preserve_body(Message& message) {
 Result<void> restore_body(Message& message) {
   const std::string_view form = message.headers.text(kFormHeader);
   const std::string_view stored = message.body.raw();
+  // A relay hands over the text of a row as bytes.
+  if (form == kPlain && message.body.is_bytes()) message.body = std::string(stored);
   if (form != kReceived && form != kExact) return {};
   std::optional<Value> body;
   if (form == kReceived)

@@ -59,6 +59,14 @@ def messages_of(story):
     return out
 
 
+class Seen(dict):
+    """The observations of one test, and the codes of the guesses that it has warned of or refused."""
+
+    def __init__(self, observations, report):
+        super().__init__(observations)
+        self.warned, self.refused = (set(re.findall(rf"^ +{word}\[(E08\d\d)\]", report, re.MULTILINE)) for word in ("warning", "error"))
+
+
 def seen_in(report, has_stored_work):
     """The observations in what `drom test` prints of one test.
 
@@ -133,7 +141,7 @@ def run_text_tests(program, root, file):
         seen = normalised(left | seen_in(report, has_stored_work), given, root=root)
         if has_stored_work:  # bodies that differ only in their ids
             seen |= {name: sorted(seen[name]) for name in seen if name.startswith("sends")}
-        out[report.split("\n")[0].partition(": ")[2]] = seen
+        out[report.split("\n")[0].partition(": ")[2]] = Seen(seen, report)
     return out
 
 
@@ -144,7 +152,11 @@ def by_name(tests, without_stories=()):
 
 
 def comparable(old, new):
-    """`drom test` leaves out the middle of a long story, and the end of many headers. What one run has not shown is not compared."""
+    """`drom test` leaves out the middle of a long story, and the end of many headers. What one run has not shown is not compared.
+
+    Neither is a test in which 0.5.0 has refused a guess that now warns, because its `drom run` has only warned too."""
+    harsh = {test for test in old.keys() & new.keys() if old[test].refused & new[test].warned}
+    old, new = ({test: seen for test, seen in tests.items() if test not in harsh} for tests in (old, new))
     partial = {test for tests in (old, new) for test, seen in tests.items() if PARTIAL in seen}
     old, new = by_name(old, partial), by_name(new, partial)
     for name in old.keys() & new.keys():

@@ -74,19 +74,19 @@ class Order(Case):
 
 
 class CapturedRows(Case):
-    def warns(self, options, target):
+    def is_refused(self, options, target):
         (path := self.cluster.folder / "given.yaml").write_text(
             Path(self.cluster.folder, "routes.yaml").read_text() + "\n- " +
             json.dumps({"from": {"uri": "debezium-postgres:shop?tableIncludeList=public.a" + options, "steps": [{"to": target}]}}))
         ran = subprocess.run([sys.argv[1], "validate", path], capture_output=True, text=True, check=False)
-        self.assertEqual(ran.returncode, 0, ran.stderr)
+        self.assertEqual(ran.returncode, 78 if "E0825" in ran.stderr else 0, ran.stderr)
         return "E0825" in ran.stderr and "ordering=commit" in ran.stderr
 
     def test_a_route_that_writes_them_into_tables_is_told_of_the_order_of_commits(self):
-        self.assertTrue(self.warns("", "sql:INSERT INTO b VALUES (:#id)"))
+        self.assertTrue(self.is_refused("", "sql:INSERT INTO b VALUES (:#id)"))
         for options, target in (("&ordering=commit", "sql:DELETE FROM b"), ("&ordering=key", "sql:DELETE FROM b"),
                                 ("", "sql:SELECT a FROM b"), ("", "outbox:x"), ("", "log:row")):
-            self.assertFalse(self.warns(options, target), options + target)
+            self.assertFalse(self.is_refused(options, target), options + target)
 
 
 class Raised(Case):
@@ -174,8 +174,8 @@ class MarkedRows(Case):
     def test_also_in_a_saga(self):
         self.assertEqual(self.ids("", send={"saga": {"steps": [self.SEND]}}), 2)
 
-    def test_also_in_a_dead_letter_channel(self):
-        channel = "- errorHandler: { deadLetterChannel: { deadLetterUri: 'outbox:x' } }"
+    def test_also_as_a_dead_letter(self):
+        channel = "- onException: { exception: [data], handled: true, steps: [to: 'outbox:x'] }"
         self.assertEqual(self.ids("", send={"validate": {"simple": "${body} == 'rum'"}}, more=channel), 2)
 
     def test_a_repeat_keeps_its_id_where_numbers_only_rise(self):

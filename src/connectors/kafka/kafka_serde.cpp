@@ -17,7 +17,8 @@ Headers headers_in_batch(const Headers& batch, size_t index) {
 }
 
 // The batch has new lists of bodies and keys.
-void follow_conversion(GroupedMessages& members, const Message& batch, bool values) {
+void follow_conversion(GroupedMessages& members, const Message& batch, bool of_keys,
+                       bool of_values) {
   members.list = batch.body;
   const Value* const keys = batch.headers.find(kKey);
   if (keys) members.keys = *keys;
@@ -25,7 +26,10 @@ void follow_conversion(GroupedMessages& members, const Message& batch, bool valu
   for (size_t i = 0; i < members.headers.size(); ++i) {
     Headers& own = members.headers[i];
     if (keys && own.find(kKey)) own.set(kKey, (*keys->as_list())[i]);
-    if (values) own.erase("Content-Type");
+    // These have described the bytes.
+    if (of_keys) own.erase("__key_schema_id");
+    if (of_values) own.erase("__value_schema_id");
+    if (of_values) own.erase("Content-Type");
   }
 }
 
@@ -92,7 +96,7 @@ async<Result<void>> Serde::read(Batch& batch) {
     if (!done) fail_unreadable(exchange, std::move(done.error()));
     if (has_key) exchange.message.headers.set(kKey, std::move(key));
     if (const auto members = attached<GroupedMessages>(exchange))
-      follow_conversion(*members, exchange.message, value_ != nullptr);
+      follow_conversion(*members, exchange.message, key_ != nullptr, value_ != nullptr);
   }
   co_return Result<void>();
 }

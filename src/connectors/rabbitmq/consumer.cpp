@@ -160,8 +160,7 @@ class QueueSubscription final : public broker::Subscription {
           "the route a dead letter channel, or rejectAndDontRequeue=true where the queue has dead "
           "letters of its own");
     // An unknown error has a limit, and a classic queue would forget the attempts.
-    const bool counted_here =
-        is_doubtful(error) && error.reason == ErrorReason::unknown && gives_up(options_);
+    const bool counted_here = error.reason == ErrorReason::unknown && gives_up(options_);
     if (verdict.counts && !counted_here) ++q_->failed_in_row;
     // One message that waits too long would make the broker close the channel of all.
     const bool overdue = q_->shard.clock.steady() - one.since >= options_.consumer_timeout / 6 * 5;

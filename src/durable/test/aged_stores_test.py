@@ -18,7 +18,7 @@ ROUTES = """
 - beans:
     - {name: sagas, type: drom.sqlSagaService, properties: {lease: 2s}}
     - {name: groups, type: drom.sqlAggregationRepository}
-- from: {uri: "platform-http:/send", steps: [to: "seda:work?durable=true&key=k&delay=${header.at}"]}
+- from: {uri: "platform-http:/send", steps: [to: "seda:work?durable=true&key=k&delay=${header.at ?: 0}"]}
 - route:
     autoStartup: "{{reads:true}}"
     from: {uri: "seda:work?durable=true", steps: [delay: {constant: "{{work:0}}"}, log: "got ${header.n};"]}

@@ -98,6 +98,15 @@ class EndpointUsage {
     if (!has_simple_function(option.text) &&
         std::ranges::none_of(option.values, has_simple_function))
       return;
+    // A password from a property can contain ${ by chance.
+    const EndpointMention& written = endpoint_.mention;
+    const auto has_own = [&](const OptionText& one) {
+      return same_option(one.name, option.name) &&
+             (has_simple_function(one.text) ||
+              std::ranges::any_of(one.values, has_simple_function));
+    };
+    if (!has_simple_function(written.uri) && std::ranges::none_of(written.parameters, has_own))
+      return;
     out_.add({Severity::warning, code_of(Guess::literal_text), option.where,
               "${...} is not filled in here: '" + option.name + "' is used as it is written",
               cure_for_literal(), declared && declared->secret});

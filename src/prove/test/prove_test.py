@@ -242,7 +242,8 @@ class Reports(Case):
         out = self.drom("prove", self.write("routes.yaml", routes), *BODY, "--only", "kill:after-commit:routes.yaml:3#1", code=1).stdout
         self.assertIn("the work that was not marked as done runs again", out)
         self.write("routes.yaml", routes.replace("to: 'sql:INSERT INTO t VALUES (1)'", "throwException: { message: no tea }"))
-        self.assertEqual(self.findings(self.prove("routes.yaml", *BODY, "--no-cure", code=1)), {("doubled", 2)})
+        (proof,) = self.prove("routes.yaml", *BODY, "--no-cure", code=78)["proofs"]
+        self.assertEqual(proof["error"], "no event reaches its end without a fault: no tea")
 
     def test_warnings_are_no_faults(self):
         file = self.write("trip_test.yaml", DECLINED.replace(', compensation: "direct:cancel"', "") % "log: cancelled" +

@@ -162,14 +162,14 @@ class JmsBroker(AnyBroker):
         rest = [self.get("in") for _ in range(done, 12)]
         self.assertEqual([(one.body, one.delivery_count) for one in rest], [(i, 0) for i in range(done, 12)])
 
-    def test_a_forwarded_message_keeps_its_encoding_and_on_request_its_priority_and_expiration(self):
-        self.start(route("amqp:@in", "amqp:@usual", "amqp:@kept?keepEnvelope=true", body("new"), "amqp:@new?keepEnvelope=false"))
+    def test_a_forwarded_message_keeps_its_encoding_priority_and_expiration_unless_told_otherwise(self):
+        self.start(route("amqp:@in", "amqp:@bare?keepEnvelope=false", "amqp:@kept", body("new"), "amqp:@new?keepEnvelope=false"))
         self.put("in", b"\x1f\x8b", inferred=True, content_encoding="gzip", priority=7, expiry_time=4_000_000_000)
-        usual, kept, new = map(self.get, ("usual", "kept", "new"))
-        self.assertEqual((usual.content_encoding, usual.priority, usual.expiry_time), ("gzip", 4, 0))
+        bare, kept, new = map(self.get, ("bare", "kept", "new"))
+        self.assertEqual((bare.content_encoding, bare.priority, bare.expiry_time), ("gzip", 4, 0))
         self.assertEqual((kept.content_encoding, kept.priority, kept.expiry_time), ("gzip", 7, 4_000_000_000))
         self.assertNotEqual(new.content_encoding, "gzip")
-        self.assertEqual(self.service.log().count("E0827"), 1, self.service.log())
+        self.assertNotIn("E0827", self.service.log())
 
     def test_a_selector_leaves_the_other_messages(self):
         self.put("in", "us", properties={"region": "us"})

@@ -76,7 +76,7 @@ class WithFaults(Case):
         drom.post("set", "EUR")
         self.assertEqual([drom.post("get"), drom.post("get", "an order")], ["EUR <first>", "EUR <>"])
 
-    def test_a_looked_up_key_stays_where_it_can_be_meant(self):
+    def test_another_body_under_a_looked_up_key_is_refused(self):
         self.store.put("settings/currency", b"EUR")
         change = body("<${body}>")
         drom = self.start(served("copy", self.look_up(), self.to(bucket="copy")),
@@ -84,9 +84,10 @@ class WithFaults(Case):
                           served("empty", self.look_up(), change, self.to(bucket="empty")),
                           served("chosen", self.look_up("${body}"), change, self.to(bucket="chosen")),
                           served("settings", self.look_up(), change, self.to(bucket="settings")))
-        for name, warnings in ("copy", 0), ("named", 0), ("empty", 1), ("chosen", 2), ("settings", 3):
+        for name, stored in ("copy", ["currency"]), ("named", ["currency"]), ("empty", []), ("chosen", []), ("settings", ["currency"]):
             drom.post(name, "" if name == "empty" else "currency")
-            self.assertEqual((list(self.bucket_of(name)), drom.log().count("has looked up")), (["currency"], warnings), name)
+            self.assertEqual((list(self.bucket_of(name)), "has looked up" in drom.log()), (stored, name not in ("copy", "named")), name)
+        self.assertEqual(self.bucket_of("settings")["currency"], b"EUR")
 
     def test_groups_of_parts_never_replace_each_other(self):
         self.store.put("b/k", b"a,b,c,d,e,f")

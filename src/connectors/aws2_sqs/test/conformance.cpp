@@ -37,7 +37,7 @@ class Sqs final : public OnEmulator {
     proxy_ = std::make_unique<chaos::FaultProxy>(port_in("DROM_TEST_AWS2_SQS"));
   }
   std::string sink(const std::string& queue) const override {
-    return uri("aws2-sqs", queue) + "&autoCreateQueue=true&messageKey=${header.key}";
+    return uri("aws2-sqs", queue) + "&autoCreateQueue=true&messageKey=${header.key ?: null}";
   }
   std::string given_up(const std::string& queue) const override {
     return uri("aws2-sqs", queue + "-dead") + "&autoCreateQueue=true&waitTimeSeconds=0&delay=100ms";
@@ -61,7 +61,7 @@ class Sns final : public OnEmulator {
   }
   std::string sink(const std::string& queue) const override {
     return uri("aws2-sns", "arn:aws:sns:us-east-1:123456789012:" + queue) +
-           "&messageKey=${header.key}";
+           "&messageKey=${header.key ?: null}";
   }
 };
 

@@ -53,8 +53,11 @@ class Emulated(PeerCase):
     def at(self, name, **options):
         return self.endpoint(f"aws2-sqs:{self.prefix}{name}", **{"waitTimeSeconds": 1, "requeueDelay": "10ms", **options})
 
+    def target(self, name, **options):
+        return self.endpoint(f"aws2-sqs:{self.prefix}{name}", **options)
+
     def to(self, name, **options):
-        return {"to": self.endpoint(f"aws2-sqs:{self.prefix}{name}", **options)}
+        return {"to": self.target(name, **options)}
 
     def queue(self, name, **attributes):
         if name.endswith(".fifo"):

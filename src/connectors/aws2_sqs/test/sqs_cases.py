@@ -59,7 +59,7 @@ class Sending(Case):
     def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
         self.queue("q.fifo")
         self.queue("items.fifo")
-        self.expect_seams(self.at("q.fifo"), self.at("items.fifo", operation="sendBatchMessage"))
+        self.expect_seams(self.target("q.fifo"), self.target("items.fifo", operation="sendBatchMessage"))
 
     def test_key_and_event_id_become_group_and_deduplication_id(self):
         self.queue("q.fifo")
@@ -106,7 +106,7 @@ class Sending(Case):
         )
         for path, content in ("/property", "a"), ("/property", "a"), ("/constant", "b"), ("/later", "c"):
             self.assertEqual(self.post(path, content, g="mine"), (200, content))
-        self.assertIn("CamelAwsMessageGroupId is not set", self.post("/property")[1])
+        self.assertIn("E0801: the id is missing", self.post("/property")[1])
         groups = {one["Body"]: one["Attributes"]["MessageGroupId"] for one in self.take("q.fifo", 3)}
         self.assertEqual(groups, {"a": "mine", "b": "CamelSingleMessageGroup", "c": "mine"})
 
@@ -122,7 +122,7 @@ class Sending(Case):
 
     def test_a_dead_letter_without_room_for_its_reason_arrives_with_its_own_headers(self):
         self.queue("dead")
-        self.expect_full_dead_letter(self.at("dead"))
+        self.expect_full_dead_letter(self.target("dead"))
 
     def test_each_entry_of_a_batch_has_its_own_outcome(self):
         self.queue("q")
@@ -239,7 +239,7 @@ class Sending(Case):
     def test_a_url_in_an_answer_or_an_option_does_not_choose_the_server(self):
         self.queue("q")  # its URL names the emulator, past the front
         by_arn = self.endpoint("aws2-sqs:" + self.attributes("q")["QueueArn"].replace("elasticmq", "us-east-1"))
-        ways = [self.at("q"), by_arn, self.endpoint("aws2-sqs:" + self.urls["q"]), self.at("q", queueUrl=self.urls["q"])]
+        ways = [self.target("q"), by_arn, self.endpoint("aws2-sqs:" + self.urls["q"]), self.target("q", queueUrl=self.urls["q"])]
         self.start(route("platform-http:/send", *({"to": one} for one in ways)))
         self.post("/send")
         self.take("q", 4)

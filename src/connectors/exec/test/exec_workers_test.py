@@ -148,9 +148,9 @@ class Workers(PeerCase):
     def test_a_bad_worker_is_replaced(self):
         self.start(trying("a", {"to": self.worker(options="workers=1&timeout=3s&maxOutputSize=1MB")}))
         for code, expected in [("time.sleep(1000)", "^timeout: "), ("os.kill(os.getpid(), 9)", "^transient: .*signal 9"),
-                               ("m['body'] = float('nan')", "^rejected: .*no answer"), ("del m['id']", "^rejected: .*lacks the id"),
-                               ("sys.stdout.write(json.dumps(m) + '\\n'); m['error'] = 'no'", "^rejected: .*two answers"),
-                               ("m['id'] += 1", "^rejected: .*lacks the id"), ("m['body'] = 'x' * 2_000_000", "^rejected: .*wrote more"),
+                               ("m['body'] = float('nan')", "^transient: .*no answer"), ("del m['id']", "^transient: .*lacks the id"),
+                               ("sys.stdout.write(json.dumps(m) + '\\n'); m['error'] = 'no'", "^transient: .*two answers"),
+                               ("m['id'] += 1", "^transient: .*lacks the id"), ("m['body'] = 'x' * 2_000_000", "^transient: .*wrote more"),
                                ("print('{', end='', flush=True); sys.exit()", "^transient: .*exit value 0")]:
             before = self.pid()
             self.assertRegex(self.run_code(code), expected)

@@ -35,7 +35,7 @@ class Kafka : public OnServer {
                               : "retryBackoffMs=50ms&retryBackoffMaxMs=200ms");
   }
   std::string sink(const std::string& queue) const override {
-    return "kafka:" + queue + "?key=${header.key}&lingerMs=0ms";
+    return "kafka:" + queue + "?key=${header.key ?: null}&lingerMs=0ms";
   }
 };
 

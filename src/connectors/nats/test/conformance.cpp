@@ -21,7 +21,7 @@ class Nats final : public OnServer {
                               : "nackWait=50ms");
   }
   std::string sink(const std::string& queue) const override {
-    return uri(queue) + "&messageKey=${header.key}";
+    return uri(queue) + "&messageKey=${header.key ?: null}";
   }
 
  private:

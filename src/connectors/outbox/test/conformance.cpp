@@ -31,7 +31,7 @@ class Outbox : public Connector {
                               : "initialDelay=50ms&maxDelay=200ms");
   }
   std::string sink(const std::string& queue) const override {
-    return "outbox:" + queue + "?key=${header.key}";
+    return "outbox:" + queue + "?key=${header.key ?: null}";
   }
 
  private:

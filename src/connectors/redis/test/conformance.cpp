@@ -24,7 +24,7 @@ class Redis final : public OnServer {
                               : "&requeueDelay=50ms");
   }
   std::string sink(const std::string& queue) const override {
-    return "redis:default?command=XADD&messageKey=${header.key}&key=" + queue;
+    return "redis:default?command=XADD&messageKey=${header.key ?: null}&key=" + queue;
   }
 };
 

@@ -33,7 +33,7 @@ class Durable final : public Connector {
            (is_limited(queue) ? "1&maximumRedeliveries=1" : "50");
   }
   std::string sink(const std::string& queue) const override {
-    return "seda:" + queue + "?durable=true&key=${header.key}";
+    return "seda:" + queue + "?durable=true&key=${header.key ?: null}";
   }
 };
 

@@ -184,7 +184,7 @@ class Sources(HabitCase):
         for options, warns in (({}, True), ({"readLock": "markerFile"}, True), ({"readLock": "none"}, False),
                                ({"readLock": "changed"}, False), ({"doneFileName": "ready"}, False)):
             code, said = self.validate(route(self.sftp(delete=True, **options), NOTE))
-            self.assertEqual((code, "E0817" in said), (0, warns), said)
+            self.assertEqual((code, "E0817" in said), (78 if warns else 0, warns), said)
         self.assertNotIn("E0817", self.validate(route({**self.sftp(delete=True), "suppressWarnings": "E0817"}, NOTE))[1])
 
 
@@ -208,7 +208,7 @@ class Markers(HabitCase):
 
 class Targets(HabitCase):
     def test_a_server_that_takes_temporary_files_soon_gets_no_more(self):
-        self.start(trying("put", {"to": self.sftp(user="greedy", fileName="a")}))
+        self.start(trying("put", {"to": self.target(user="greedy", fileName="a")}))
         answers = [self.post("/put")[1] for _ in range(4)]
         self.assertEqual([answer.split(":")[0] for answer in answers], ["transient", "transient", "denied", "denied"])
         self.assertTrue(all("writeInPlace" in answer for answer in answers), answers)
@@ -222,15 +222,15 @@ class Targets(HabitCase):
         self.put("dropbox/sub/a", b"a longer old one")
         self.put("partner/sub/a", b"old")
         options = {"partner": {"fileExist": "Move", "moveExisting": "old"}}
-        self.start(*(trying(user, {"to": self.sftp(user, user, fileName="sub/a", writeInPlace=True, **options.get(user, {}))})
+        self.start(*(trying(user, {"to": self.target(user, user, fileName="sub/a", writeInPlace=True, **options.get(user, {}))})
                      for user in users))
         self.assertEqual([self.post("/" + user, "new")[1] for user in users], ["new"] * 3)
         self.assertEqual(self.files(), {"greedy/sub/taken/0-a": b"new", "dropbox/sub/a": b"new", "partner/sub/a": b"new",
                                         "partner/sub/old/a": b"old"})
-        self.refused("writes no temporary file", sending({"to": self.sftp(writeInPlace=True, tempPrefix="x")}))
+        self.refused("writes no temporary file", sending({"to": self.target(writeInPlace=True, tempPrefix="x")}))
 
     def test_a_part_is_not_handed_in(self):
-        self.start(route("platform-http:/put?useStreaming=true", {"to": self.sftp(user="greedy", fileName="a", writeInPlace=True)}))
+        self.start(route("platform-http:/put?useStreaming=true", {"to": self.target(user="greedy", fileName="a", writeInPlace=True)}))
         with socket.create_connection(("127.0.0.1", self.drom.port)) as client:
             client.sendall(b"POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 900000\r\n\r\n" + bytes(600_000))
             self.drom.until(lambda: self.files().get("a"), "the first part")
@@ -240,7 +240,7 @@ class Targets(HabitCase):
 
     def test_a_leftover_is_replaced_without_the_exclusive_flag(self):
         self.put("part-a", b"a longer leftover")
-        self.start(trying("put", {"to": self.sftp(user="careless", fileName="a", tempPrefix="part-")}))
+        self.start(trying("put", {"to": self.target(user="careless", fileName="a", tempPrefix="part-")}))
         self.assertEqual((self.post("/put", "new")[1], self.files()), ("new", {"a": b"new"}))
 
 
@@ -251,7 +251,7 @@ class Doctor(HabitCase):
         self.put("mailbox/empty", b"")
         before = self.files()
         sources = [route(self.sftp(user, user, readLock="changed"), NOTE) for user in ("mailbox", "timeless", "vague", "statless")]
-        report = doctor(sys.argv[1], [*sources, sending({"to": self.sftp(user="plain", initialDelay=None, delay=None)})])
+        report = doctor(sys.argv[1], [*sources, sending({"to": self.target(user="plain", initialDelay=None, delay=None)})])
         report.expect("E0704.*'empty' is empty", "E0704.*gives no times")
         for said in ("reports a missing file as a failure", "refuses stat", "lacks posix-rename", "lacks fsync"):
             self.assertEqual(report.ok.count(said), 1, report.text)

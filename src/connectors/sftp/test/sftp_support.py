@@ -96,6 +96,9 @@ class SftpCase(PeerCase):
         return {"uri": f"sftp://{user}@127.0.0.1:{self.network.port}/{self.remote.name}/{folder}",
                 "parameters": {name: value for name, value in given.items() if value is not None}}
 
+    def target(self, folder="", user="partner", **options):
+        return self.sftp(folder, user, initialDelay=None, delay=None, **options)
+
     def put(self, name, content=b"x", below=None):
         path = (below or self.remote) / name
         path.parent.mkdir(parents=True, exist_ok=True)

@@ -60,7 +60,7 @@ class Logins(SftpCase):
         self.refused("no user", reading("sftp:127.0.0.1/in"))
         self.refused("not a number", reading("sftp:a@127.0.0.1:in"))
         self.refused("preMove needs move or delete", reading("sftp:a@127.0.0.1/in?preMove=work"))
-        self.start(route(self.sftp("in"), COPY), route("platform-http:/put", {"to": self.sftp()}), arguments=["--stub", "*"])
+        self.start(route(self.sftp("in"), COPY), route("platform-http:/put", {"to": self.target()}), arguments=["--stub", "*"])
         self.assertLess(self.post("/put")[0], 300)
         self.assertEqual(self.network.connections, 0)
 
@@ -130,6 +130,7 @@ class Processes(SftpCase):
     def test_two_share_a_folder_and_take_over_from_a_dead_one(self):
         self.put("held")
         source = self.sftp(readLock="markerFile", readLockLease="4s", preMove="work", delete=True)
+        source["suppressWarnings"] = "unsafe-combination/partial-file"  # put() renames complete files
         note = {"to": "file:{{data}}/got?fileName=${file:name}-${uuid}&forceWrites=false"}
         stuck = self.start(route(source, {"log": "begins"}, GATE))
         self.until_logged("begins")
@@ -149,9 +150,9 @@ class Processes(SftpCase):
 class Uploads(SftpCase):
     def test_an_upload_replaces_a_file_on_any_server(self):
         users = ("partner", "plain", "odd")
-        self.start(*(route(f"platform-http:/{user}", {"to": self.sftp(user, user, fileName="a")}) for user in users),
-                   route("platform-http:/keep", {"to": self.sftp("odd", "odd", fileName="a", fileExist="Fail")}),
-                   route("platform-http:/denied", {"to": self.sftp("odd", "reader", fileName="a")}))
+        self.start(*(route(f"platform-http:/{user}", {"to": self.target(user, user, fileName="a")}) for user in users),
+                   route("platform-http:/keep", {"to": self.target("odd", "odd", fileName="a", fileExist="Fail")}),
+                   route("platform-http:/denied", {"to": self.target("odd", "reader", fileName="a")}))
         for content in ("old", "new"):
             self.assertEqual([self.post("/" + user, content)[0] for user in users], [200] * len(users))
         self.assertGreaterEqual(min(self.post("/keep")[0], self.post("/denied")[0]), 400)
@@ -163,7 +164,7 @@ class Uploads(SftpCase):
         self.put("large", LARGE, self.folder / "out")
         self.network.budget, self.network.then = len(LARGE) // 2, self.network.go_down
         source = "file:{{data}}/out?initialDelay=0&delay=20&retryDelay=1&delete=true&moveFailed=failed&maxBodySize=1MB"
-        self.start(route(source, {"to": self.sftp()}))
+        self.start(route(source, {"to": self.target()}))
         self.until_logged("is lost")
         self.assertEqual({name: content for name, content in self.files().items() if name[0] != "."}, {"large": b"old"})
         self.network.down = False
@@ -171,8 +172,8 @@ class Uploads(SftpCase):
         self.assertTrue(self.files() == {"large": LARGE})
 
     def test_a_cut_while_idle_costs_nothing_and_a_silent_server_is_an_error(self):
-        self.start(route("platform-http:/put", {"to": self.sftp(fileName="${body}")}),
-                   route("platform-http:/hasty", {"to": self.sftp(fileName="${body}", soTimeout="500ms", connectTimeout="500ms")}))
+        self.start(route("platform-http:/put", {"to": self.target(fileName="${body}")}),
+                   route("platform-http:/hasty", {"to": self.target(fileName="${body}", soTimeout="500ms", connectTimeout="500ms")}))
         self.assertEqual(self.post("/put", "a")[0], 200)
         self.network.cut()
         self.assertEqual(self.post("/put", "b")[0], 200)
@@ -192,7 +193,7 @@ class Uploads(SftpCase):
 
     def test_a_route_can_rewrite_its_own_file(self):
         self.put("a")
-        self.start(route(self.sftp(move="done"), body("${body}!"), {"to": self.sftp()}))
+        self.start(route(self.sftp(move="done"), body("${body}!"), {"to": self.target()}))
         self.until_files({"done/a": b"x!"})
 
 

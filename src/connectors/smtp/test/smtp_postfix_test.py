@@ -71,8 +71,9 @@ class Postfix(PeerCase):
         self.assertEqual(["Authenticated sender: ann" in got["Received"] for got in self.mails()], [True] * 2)
         self.assertRegex(self.ask("wrong"), "^denied: .*535")
         self.assertNotIn("E0821", self.drom.log())
-        self.assertEqual([self.ask("plain"), self.ask("plain")], ["sent"] * 2)
-        self.assertEqual(len(self.mails()), 2)
+        for _ in range(2):
+            self.assertRegex(self.ask("plain"), "^denied: .*E0821")
+        self.assertEqual(self.mails(), [])
         self.assertRegex(self.drom.log(), "E0821.*offers no login")
         self.assertEqual(self.metric("drom_guesses_total"), 2)
 

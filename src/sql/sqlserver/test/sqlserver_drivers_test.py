@@ -157,7 +157,7 @@ class FreeTds(unittest.TestCase):
             with self.subTest(text, **options), server() as on:
                 on.answers = answers
                 log = self.log_of(on, (text, "SELECT 1"), **options)
-                self.assertNotIn("failed with", log)
+                self.assertEqual("failed with" in log, "ends with its statement" in log, log)
                 self.assertEqual((clears in "".join(on.batches), len(on.logins)), (cleared, logins))
                 self.assertEqual("ends with its statement" in log, (cleared or "CONTEXT" in text) and not options, log)
 
