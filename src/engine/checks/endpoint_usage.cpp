@@ -93,20 +93,21 @@ class EndpointUsage {
                : "use toD for a target that depends on the message, or {{name}} for a property";
   }
 
+  // Such a value can be a password, which contains ${ by chance.
+  bool is_only_from_property(const OptionText& option) const {
+    const EndpointMention& written = endpoint_.mention;
+    for (const OptionText& one : written.parameters)
+      if (same_option(one.name, option.name))
+        return one.text.contains("{{") && !has_simple_function(one.text);
+    return written.uri.contains(option.name + "=") && !has_simple_function(written.uri);
+  }
+
   void check_literal(const OptionText& option, const OptionSpec* declared) {
     if (endpoint_.mention.computed || option.is_expression || option.data) return;
     if (!has_simple_function(option.text) &&
         std::ranges::none_of(option.values, has_simple_function))
       return;
-    // A password from a property can contain ${ by chance.
-    const EndpointMention& written = endpoint_.mention;
-    const auto has_own = [&](const OptionText& one) {
-      return same_option(one.name, option.name) &&
-             (has_simple_function(one.text) ||
-              std::ranges::any_of(one.values, has_simple_function));
-    };
-    if (!has_simple_function(written.uri) && std::ranges::none_of(written.parameters, has_own))
-      return;
+    if (!(declared && declared->path) && is_only_from_property(option)) return;
     out_.add({Severity::warning, code_of(Guess::literal_text), option.where,
               "${...} is not filled in here: '" + option.name + "' is used as it is written",
               cure_for_literal(), declared && declared->secret});

@@ -279,6 +279,10 @@ class LiteralText(Case):
         self.assertRegex(validate(sender(uri))[1], r"(?s)error\[E0818\].*\n1 error\n")
         self.assertEqual(validate(sender({"to": {"uri": uri, "suppressWarnings": "literal-text"}}, {"toD": uri})), (0, "OK\n"))
 
+    def test_a_property_can_hide_a_function_in_a_uri_and_a_password_is_none(self):
+        self.refuses("use toD", sender("{{uri}}"), properties=["uri=http://localhost:1/x?id=${header.a}"])
+        self.is_quiet(sender("http://localhost:1/x?id={{key}}"), properties=["key=a${b}"])
+
     def test_a_function_where_nothing_fills_it_in(self):
         for uri in ("file:out/${header.a}", "seda:q${header.a}"):
             self.refuses("use toD", sender(uri))

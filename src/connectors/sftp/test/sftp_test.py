@@ -199,7 +199,7 @@ class Uploads(SftpCase):
 
 class Blocks(SftpCase):
     def test_each_call_inside_other_steps_makes_one_file(self):
-        options = self.sftp(knownHosts=None, knownHostsFile=str(self.folder / "hosts"))
+        options = self.target(knownHosts=None, knownHostsFile=str(self.folder / "hosts"))
         (self.folder / "hosts").write_text(self.known_host())
         target = options["uri"] + "?" + "&".join(f"{name}={value}" for name, value in options["parameters"].items())
         send = {"to": target}
