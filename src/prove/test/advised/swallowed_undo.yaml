@@ -8,6 +8,7 @@
     - { name: sagas, type: drom.sqlSagaService }
 - route:
     id: orders
+    suppressWarnings: shadowed-value
     from:
       uri: rabbitmq:shop?addresses=broker.invalid&queues=orders
       steps:

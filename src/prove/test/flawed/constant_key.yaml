@@ -1,6 +1,7 @@
 # All messages have one key.
 - route:
     id: orders
+    suppressWarnings: constant-key
     from:
       uri: kafka:orders?brokers=broker.invalid:9092&groupId=shop
       steps:
