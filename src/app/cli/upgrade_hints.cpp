@@ -18,8 +18,8 @@ struct ReleaseChange {
 
 // Each result that differs from that of the previous release.
 constexpr ReleaseChange kReleaseChanges[] = {
-    {"throwExceptionOnFailure=false|okStatusCodeRange=", "", "returnHeaders=|variableReceive=", "",
-     "if an HTTP caller gets the unchanged body of a failed call, it gets its status too; set the header CamelHttpResponseCode for another one"},
+    {"throwExceptionOnFailure=false|CamelHttpResponseBody", "", "returnHeaders=", "",
+     "if an HTTP caller gets the body of a failed call, it gets its status too; set the header CamelHttpResponseCode for another one"},
     {"tenants=|tenantQuery=", "", "tenantScope=none", "",
      "a key that begins with its tenant and a slash does not get the tenant a second time"},
     {" contains | !contains |~~| regex |contains(|.matches(|<base64>|<gzipDeflater>|<zipDeflater>",
