@@ -48,8 +48,8 @@ Result<Operand> host(const Call&) { return or_null(host_name()); }
 
 // All routes run on one thread.
 Result<Operand> thread_name(const Call& c) {
-  const auto name = attached<ThreadName>(c.frame().exchange);
-  return name ? or_null(name->text) : Operand("main");
+  const Value* const name = c.frame().exchange.properties.find(kThreadName);
+  return name ? or_null(std::string(name->raw())) : Operand("main");
 }
 Result<Operand> thread_id(const Call&) { return Operand(1); }
 

@@ -1,12 +1,10 @@
 // Attached by `threads` for ${threadName}. Event loop thread only.
 #pragma once
 
-#include "model/attachment.hpp"
+#include <string_view>
 
 namespace drom {
 
-struct ThreadName {
-  std::string text;
-};
+inline constexpr std::string_view kThreadName = "drom.threadName";  // a property
 
 }  // namespace drom

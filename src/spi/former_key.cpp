@@ -27,6 +27,18 @@ std::optional<FormerKey> FormerKey::of(const Exchange& exchange, std::string_vie
                    at ? std::optional(*at) : std::nullopt};
 }
 
+std::optional<FormerKey> FormerKey::addressed(const Exchange& exchange, std::string_view written) {
+  const size_t slash = written.find('/');
+  if (tenant_of(exchange) || slash == std::string_view::npos) return of(exchange, written);
+  const std::string place(written.substr(0, slash));
+  return FormerKey{std::string(written.substr(slash + 1)),
+                   std::make_shared<OwnTenant>(OwnTenant{place, {}}), place, std::nullopt};
+}
+
+bool FormerKey::is_shared(const Exchange& stored) {
+  return !tenant_of(stored) && tenant_name(stored.message.headers).empty();
+}
+
 bool FormerKey::owns(const Exchange* stored, std::optional<WallTime> stored_at) const {
   if (key.starts_with(tenant->place + "/")) return true;
   if (const OwnTenantPtr own = stored ? tenant_of(*stored) : nullptr)

@@ -131,9 +131,9 @@ class Quick(Comparison):
         self.require_equal(cases, self.on("sqlite"), ("topic", "rows", "dead"), 0.1)
 
     def test_it_finds_a_difference(self):
-        """Without the settings of its manual, the last release treats errors and headers differently."""
-        old = releases.released_program(self.enterContext(tempfile.TemporaryDirectory()), settings="")
-        wrong, _ = self.compare(self.generated(160), lambda _: Pair(Way(old), Way(PROGRAM, SLOW)))
+        """Each relay of the first way sends its first event twice."""
+        doubling = Way(PROGRAM, (("drom.failOnce", "outbox.sent"),))
+        wrong, _ = self.compare(self.generated(160), lambda _: Pair(doubling, Way(PROGRAM, SLOW)))
         print(f"{len(wrong)} routes differ", flush=True)
         self.assertGreater(len(wrong), 3)
 

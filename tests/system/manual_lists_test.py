@@ -77,7 +77,7 @@ class Settings(unittest.TestCase):
     OTHER = """EvaluationAborted aliases attempt batch bodyForm callId caught claims column columnTypes contentEncoding data_source endpoint
         envelope error eventId event_id event_type exact failed_at file. format. forwardsAll header headerTypes heartbeat keptMethod key keyless
         laterPart letter letterRoute letterSource local lookUp. members messageId outbox outcome partKey query received release repeats requestId
-        route sagaResult sagaShared sagaVariables schema.json seda setHeaders sourceGroup steering. step subscription. target tenant trace
+        route sagaResult sagaShared sagaVariables schema.json seda setHeaders sourceGroup steering. step subscription. target tenant threadName trace
         withoutEnvelope writtenMethod"""
     # What the source compares names with, or puts names together from.
     BEGINNINGS = "hist history. http http. management management. resilience. run. stall vault."

@@ -375,7 +375,10 @@ class HttpProducer final : public Producer,
     message.body = none ? Value() : received_body(Bytes(std::move(response.body)), type);
     message.described = BodyMark(message.body, message.stream);
     const bool is_error = response.status >= 400;
-    FailedAnswer::note(exchange, response.status, is_error && !succeeded ? message.body : Value());
+    if (!is_error || succeeded)
+      FailedAnswer::note_success(exchange);
+    else if (!message.body.is_null())
+      FailedAnswer::note(exchange, response.status, message.body);
     // An error that counts as a success is not for the route's caller.
     if (is_error && succeeded)
       message.headers.set_origin_if(HeaderOrigin::server, [](const Headers::Entry& entry) {
@@ -402,7 +405,7 @@ class HttpProducer final : public Producer,
     const Value body = received_body(Bytes(without_secrets(std::move(response.body), scope.env)),
                                      response.headers.text("Content-Type"));
     exchange.properties.set("CamelHttpResponseBody", body);
-    FailedAnswer::note(exchange, status, status >= 400 && !body.raw().empty() ? body : Value());
+    if (status >= 400 && !body.raw().empty()) FailedAnswer::note(exchange, status, body);
     exchange.fail(std::move(error));
   }
 

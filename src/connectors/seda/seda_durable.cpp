@@ -28,6 +28,7 @@ struct Settings {
   durable::QueueOptions queue;
   durable::Recovery recovery;
   bool cancels = false;
+  const TenantSources* tenants = nullptr;
   ExpressionPtr key = {}, timer_key = {}, delay = {};
 };
 
@@ -111,14 +112,17 @@ class DurableProducer final : public Producer {
 
   // A timer of the tenant that waits under its former key keeps that.
   async<Result<Row>> with_stored_key(Row row, const FormerKey& former, Exchange& sender) {
-    const List params{durable::blob(former.key), s_.queue.name};
+    const List params{durable::blob(former.key), durable::blob(row.timer_key), s_.queue.name};
     const Result<sql::Rows> found = co_await sql::execute(
-        sender, database_, "SELECT message FROM drom_timer WHERE timer_key = $1 AND name = $2",
+        sender, database_,
+        "SELECT message, timer_key FROM drom_timer WHERE timer_key IN ($1, $2) AND name = $3",
         params);
     if (!found) co_return found.error();
+    const bool takes_shared = s_.cancels && tenant_of(sender) && found->rows.size() == 1;
     for (const List& timer : found->rows)
       if (const Result<Exchange> stored = durable::restore_message(timer[0].raw());
-          stored && former.owns(&*stored))
+          stored && timer[1].raw() == former.key &&
+          (former.owns(&*stored) || (takes_shared && FormerKey::is_shared(*stored))))
         row.timer_key = former.key;
     co_return row;
   }
@@ -138,7 +142,9 @@ class DurableProducer final : public Producer {
             .key = key->to_text(),
             .timer_key = timer_key->to_text()};
     if (!row.timer_key.empty()) {
-      former = FormerKey::of(exchange, row.timer_key);
+      former = s_.cancels && !s_.tenants->places.empty()
+                   ? FormerKey::addressed(exchange, row.timer_key)
+                   : FormerKey::of(exchange, row.timer_key);
       row.timer_key = tenant_key(exchange, std::move(row.timer_key));
     }
     if (s_.timer_key && (row.timer_key.empty() || row.timer_key.size() > durable::kKeyBytesMax))
@@ -302,6 +308,7 @@ Result<std::unique_ptr<Endpoint>> make_durable(const std::string& name, const Co
                     .recovery = {.interval = config.duration("recoveryInterval"),
                                  .redeliveries_max = config.integer("maximumRedeliveries")},
                     .cancels = config.text("operation") == "cancel",
+                    .tenants = &TenantSources::of(context),
                     .key = config.expression("key"),
                     .timer_key = config.expression("timerKey"),
                     .delay = config.expression("delay")};

@@ -17,7 +17,7 @@ class Threads final : public AsyncProcessor {
     size_t size_max = 0;  // applies while the queue is full
     size_t queued_max = 0;
     bool rejects = false;
-    std::shared_ptr<ThreadName> name = nullptr;
+    Value name = {};  // null: none
   };
   Threads(Options options, std::unique_ptr<Pipeline> children, Stalls& stalls)
       : stalls_(stalls), options_(std::move(options)), children_(std::move(children)) {}
@@ -25,14 +25,20 @@ class Threads final : public AsyncProcessor {
   bool takes_streams() const override { return true; }
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
-      if (options_.name) attach(exchange, options_.name);
+      const Value* const known = exchange.properties.find(kThreadName);
+      const Value outer = known ? *known : Value();
+      if (!options_.name.is_null()) exchange.properties.set(kThreadName, options_.name);
       // Waiting could deadlock: the exchange holds database locks or a seat of this step.
       if (exchange.unit || is_inside(exchange)) {
         co_await run_one(*children_, exchange, scope);
       } else {
         co_await run_seated(exchange, scope);
       }
-      if (options_.name) detach<ThreadName>(exchange);
+      if (options_.name.is_null()) continue;
+      if (outer.is_null())
+        exchange.properties.erase(kThreadName);
+      else
+        exchange.properties.set(kThreadName, outer);
     }
   }
 
@@ -151,8 +157,7 @@ Step make_threads(const StepSpec& spec, const Config& config, BuildContext& cont
                            .rejects = config.has("rejectedPolicy")
                                           ? config.text("rejectedPolicy") == "Abort"
                                           : !config.flag("callerRunsWhenRejected")};
-  if (config.has("threadName"))
-    options.name = std::make_shared<ThreadName>(ThreadName{config.text("threadName")});
+  if (config.has("threadName")) options.name = config.text("threadName");
   if (config.given("maxPoolSize")) options.size = std::min(options.size, options.size_max);
   options.size_max = std::max(options.size, options.size_max);
   return Step(std::make_unique<Threads>(std::move(options), context.build_pipeline(spec.steps),

@@ -87,12 +87,6 @@ class TenantKeys {
     return out;
   }
 
-  bool uses(const RouteGraph::Route& route, const std::set<std::string>& data_sources) const {
-    return std::ranges::any_of(calls_of(route), [&](const RouteGraph::Call& call) {
-      return call.producer && data_sources.contains(call.producer->data_source());
-    });
-  }
-
   bool has_statements(const RouteGraph::Route& route,
                       const std::set<std::string>& data_sources) const {
     return std::ranges::any_of(calls_of(route), [&](const RouteGraph::Call& call) {
@@ -185,11 +179,23 @@ void check_tenant_keys(const ContextSpec& spec, std::span<const BuiltRoute> rout
   const auto has_tenants = [&](const std::string& id) {
     return seen.contains({id, Tenant::attached});
   };
+  const auto reaches_statements = [&](const RouteGraph::Route* first) {
+    std::set<const RouteGraph::Route*> reached{first};
+    for (std::vector ahead{first}; !ahead.empty();) {
+      const RouteGraph::Route* const one = ahead.back();
+      ahead.pop_back();
+      if (keys.has_statements(*one, sources.data_sources)) return true;
+      if (!specs.contains(one->id)) continue;
+      for (const RouteGraph::Route* const next : keys.next_routes(one->id, *specs[one->id]))
+        if (!sources.routes.contains(next->id) && reached.insert(next).second)
+          ahead.push_back(next);
+    }
+    return false;
+  };
   for (const auto& [id, route] : specs) {
     if (has_tenants(id)) continue;
     for (const RouteGraph::Route* const next : keys.next_routes(id, *route))
-      if (has_tenants(next->id) && keys.uses(*next, sources.data_sources) &&
-          !sources.routes.contains(next->id))
+      if (has_tenants(next->id) && !sources.routes.contains(next->id) && reaches_statements(next))
         out.warning(code_of(Guess::mixed_tenants), route->where,
                     "its messages have no tenant, but go on to the route '" + next->id +
                         "' of tenants, whose statements then run in the schema of the data source",

@@ -25,6 +25,7 @@ KEYED = """
                       steps: [sagaWait: { name: paid, timeout: 1h }, sagaStep: { name: note, action: "NOTE" }]
               - { simple: "${header.eventType} == 'pay'", steps: [to: "saga:signal?name=trip&event=paid&correlation=${header.id}"] }
               - { simple: "${header.eventType} == 'remind'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}&delay=1h"] }
+              - { simple: "${header.eventType} == 'settle'", steps: [to: "direct:settle"] }
               - { simple: "${header.eventType} == 'ring'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}"] }
               - { simple: "${header.eventType} == 'cancel'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}&operation=cancel"] }
               - { simple: "${header.eventType} == 'end'", steps: [bean: { ref: groups, method: "forceCompletionOfGroup(${header.id})" }] }
@@ -40,6 +41,28 @@ KEYED = """
                       steps: [setBody: { simple: "${body[0]}+${body[last]}=${exchangeProperty.CamelAggregatedCorrelationKey}" }, to: "NOTE"]
             otherwise:
               steps: [transacted: { steps: [idempotentConsumer: { header: id, name: once, idempotentRepository: inbox, steps: [to: "NOTE"] }] }]
+- from:
+    uri: "outbox:plain?maxPollDelay=50&lease=3s"
+    steps:
+      - choice:
+          when:
+            - simple: ${header.eventType} == 'book'
+              steps:
+                - saga:
+                    name: shared
+                    correlation: { simple: "${body}" }
+                    steps: [sagaWait: { name: paid, timeout: 1h }, sagaStep: { name: note, action: "NOTE" }]
+            - { simple: "${header.eventType} == 'remind'", steps: [to: "seda:quiet?durable=true&timerKey=${body}&delay=1h"] }
+            - { simple: "${header.eventType} == 'drop'", steps: [to: "seda:timers?durable=true&timerKey=${body}&operation=cancel"] }
+            - { simple: "${header.eventType} == 'settle'", steps: [to: "direct:settle"] }
+- route:
+    #OLD
+    from:
+      uri: direct:settle
+      steps:
+        - to: "saga:signal?name=shared&event=paid&correlation=${header[outbox.key]}"
+        - to: "seda:quiet?durable=true&timerKey=${header[outbox.key]}&operation=cancel"
+- from: { uri: "seda:quiet?durable=true", steps: [log: rings] }
 - from: { uri: "seda:timers?durable=true", steps: [to: "NOTE"] }
 - from:
     uri: "outbox:callbacks?maxPollDelay=50&lease=3s"
@@ -51,6 +74,9 @@ class KeyCases:
     def keyed(self, scope, key="", **options):
         self.cluster.sql("CREATE TABLE IF NOT EXISTS notes (what text)")
         routes = KEYED.replace("PREFIX", self.prefix).replace("SCOPE", scope).replace("KEY", key)
+        if scope == "none" or options:  # keys are shared, or 0.5.0 refuses the route that both kinds of messages reach
+            routes = routes.replace("#OLD", "suppressWarnings: mixed-tenants").replace(
+                '- from:\n    uri: "outbox:plain', '- from:\n    suppressWarnings: mixed-tenants\n    uri: "outbox:plain')
         return self.start((self.cluster.folder / "routes.yaml").read_text() + routes, **options)
 
     def noted_for_all(self, *notes):
@@ -119,3 +145,30 @@ class KeyCases:
         for key in "1", "2":
             self.send("a", "book", key=key)
         self.noted_for_all("stored", "2")
+
+    def test_a_tenant_reaches_a_saga_and_a_timer_that_have_no_tenant(self):
+        self.add("a", "B-2")
+        self.keyed("keys")
+        self.cluster.sql("INSERT INTO outbox_plain (type, payload) VALUES ('book', '7'), ('remind', '7')")
+        until(lambda: self.cluster.count("drom_saga") == self.cluster.count("drom_timer") == 1, "the saga and the timer")
+        self.send("a", "settle", "paid", "7")
+        self.noted_for_all("paid")
+        until(lambda: self.cluster.count("drom_timer") == 0, "no timer is left")
+
+    def test_earlier_work_has_a_whole_key_too_and_its_bare_key_can_be_ambiguous(self):
+        self.add("a", "B-2")
+        old = self.keyed("none")
+        for kind in "book", "remind":
+            self.send("a", kind, key="17")
+        until(lambda: self.cluster.count("drom_saga") == self.cluster.count("drom_timer") == 1, "the saga and the timer")
+        self.assertEqual(old.stop(), 0)
+        self.keyed("keys")
+        self.send("B-2", "book", key="17")
+        until(lambda: self.cluster.count("drom_saga") == 2, "the second saga")
+        whole = self.prefix + "a/17"
+        self.cluster.sql(f"INSERT INTO outbox_callbacks (payload) VALUES ('17'), ('{whole}')")
+        self.cluster.sql(f"INSERT INTO outbox_plain (type, payload) VALUES ('drop', '{whole}')")
+        self.noted_for_all(whole)
+        until(lambda: self.cluster.count("outbox_callbacks WHERE status = 'dead'") == 1, "the refusal of the bare key")
+        until(lambda: self.cluster.count("drom_timer") == 0, "no timer is left")
+        self.assertEqual(self.cluster.sql("SELECT correlation FROM drom_saga WHERE status = 'completed'"), [["17"]])

@@ -104,9 +104,9 @@ Result<void> Expressions::check(const Definition& definition) {
       if (stored.is_null() || known_.contains(key_of(stored))) continue;
       const Value source = field(stored, "source");
       // Its guesses are reported, and can be accepted, at the expression that has taken its place.
-      const auto heir = known_.find(field(stored, "place").to_text());
+      const auto successor = known_.find(field(stored, "place").to_text());
       const Expression::WrittenAs written_as =
-          heir == known_.end() ? Expression::WrittenAs() : heir->second->written_as;
+          successor == known_.end() ? Expression::WrittenAs() : successor->second->written_as;
       const ExpressionPtr compiled = source.is_null() ? nullptr : compile(source, written_as);
       if (!compiled)
         return Error(ErrorKind::config,

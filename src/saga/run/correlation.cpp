@@ -47,6 +47,17 @@ async<Result<std::set<std::string>>> stored_among(Node& node, const std::string&
   co_return out;
 }
 
+// False also for a saga that has ended, whose tenant is unknown.
+async<Result<bool>> is_shared(Node& node, const std::string& name, const std::string& key,
+                              UnitOfWork* unit) {
+  const sql::Command select = node.store.command(kFirstInput, {node.options.service, name, key});
+  const Result<sql::Rows> found = co_await node.store.query(select, unit);
+  if (!found) co_return found.error();
+  if (found->rows.empty()) co_return false;
+  const Result<Exchange> first = durable::restore_message(found->rows.front()[1].raw());
+  co_return first&& FormerKey::is_shared(*first);
+}
+
 // Signals that have come without a tenant and before their saga go to the first saga with their key.
 async<Result<void>> adopt_signals(Node& node, const std::string& name, const std::string& from,
                                   const std::string& to, const sql::Rows& signals,
@@ -74,7 +85,9 @@ Result<std::string> checked_correlation(const Exchange& exchange, std::string wr
 
 async<Result<std::string>> own_correlation(Node& node, std::string name, std::string written,
                                            const Exchange& exchange, bool starts) {
-  const std::optional<FormerKey> former = FormerKey::of(exchange, written);
+  const std::optional<FormerKey> former = starts || node.tenants.places.empty()
+                                              ? FormerKey::of(exchange, written)
+                                              : FormerKey::addressed(exchange, written);
   const std::string current = tenant_key(exchange, std::move(written));
   if (!former) co_return current;
   std::vector<sql::Command> selects{
@@ -96,7 +109,8 @@ async<Result<std::string>> own_correlation(Node& node, std::string name, std::st
   // An ended saga has no input.
   const Result<Exchange> first = durable::restore_message(row[1].raw());
   const WallTime begun{milliseconds(sql::integer(row[0]))};
-  if (!former->owns(first ? &*first : nullptr, begun)) co_return current;
+  const bool shared = !starts && tenant_of(exchange) && first && FormerKey::is_shared(*first);
+  if (!shared && !former->owns(first ? &*first : nullptr, begun)) co_return current;
   const Address address{node.options.service, name, current};
   const Result<Store::Summary> later = co_await node.store.find(address, exchange.unit);
   if (!later) co_return later.error();
@@ -118,15 +132,19 @@ async<Result<std::string>> addressed_correlation(Node& node, std::string name, s
     const Result<std::set<std::string>> found =
         co_await stored_among(node, name, keys, exchange.unit);
     if (!found) co_return found.error();
-    if (found->contains(written)) break;
     if (found->size() == 1) co_return *found->begin();
+    if (found->contains(written)) {
+      const Result<bool> shared = co_await is_shared(node, name, written, exchange.unit);
+      if (!shared) co_return shared.error();
+      if (*shared) co_return written;
+    }
     if (found->size() > 1)
       co_return Error(ErrorKind::data,
                       "the message has no tenant, and " + std::to_string(found->size()) +
                           " tenants have a saga '" + name + "' with its correlation",
                       "begin the correlation with the tenant's schema or database and a slash");
   }
-  co_return written;
+  co_return co_await own_correlation(node, std::move(name), std::move(written), exchange, false);
 }
 
 }  // namespace drom::saga

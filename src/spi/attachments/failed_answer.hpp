@@ -1,4 +1,4 @@
-// The answer of the latest call, if that has failed. A route that answers with this body has not
+// The answer of the latest call that has failed. A route that answers with this body has not
 // mended the failure, also if it has kept the body in a variable or only converted it. Event loop
 // thread only.
 #pragma once
@@ -11,11 +11,14 @@ struct FailedAnswer {
   int status;
   Value body;
 
-  // A null `body` only forgets an earlier answer.
   static void note(Exchange& exchange, int status, Value body) {
     if (attached<FailedAnswer>(exchange)) detach<FailedAnswer>(exchange);
-    if (!body.is_null())
-      attach(exchange, std::make_shared<FailedAnswer>(FailedAnswer{status, std::move(body)}));
+    attach(exchange, std::make_shared<FailedAnswer>(FailedAnswer{status, std::move(body)}));
+  }
+
+  // For the answer of a successful call, which can have the same bytes.
+  static void note_success(Exchange& exchange) {
+    if (status_of(exchange)) detach<FailedAnswer>(exchange);
   }
 
   // 0 unless the exchange has that body. An equal list or object that a step has made is another one.

@@ -107,7 +107,8 @@ class Provenance(HeaderCase):
         failed, read, write = self.to("500", throwExceptionOnFailure=False), {"unmarshal": {"json": {}}}, {"marshal": {"json": {}}}
         catch = {"exception": ["java.lang.Exception"], "steps": [body("${exchangeProperty.CamelHttpResponseBody}")]}
         ways = [[failed], [{"to": failed["to"] | {"variableReceive": "v"}}, body("${variable.v}")],
-                [{"doTry": {"steps": [self.to("500")], "doCatch": [catch]}}]]
+                [{"doTry": {"steps": [self.to("500")], "doCatch": [catch]}}],
+                [failed, {"setVariable": {"name": "v", "simple": "${body}"}}, self.to("204"), body("${variable.v}")]]
         changes = [[], [{"convertBodyTo": "String"}], [read], [read, write], [{"convertBodyTo": "String"}, read, write, read]]
         passed = [way + change for way in ways for change in changes]
         own = [[*steps, {"setBody": {"json": {"from": "service"}}}] for steps in passed]
