@@ -4,6 +4,7 @@
 #include <list>
 
 #include "drom/spi/build_context.hpp"
+#include "model/attachment.hpp"
 #include "model/thread_name.hpp"
 #include "observe/stalls.hpp"
 

@@ -416,7 +416,7 @@ class Schemas(InSchemas, unittest.TestCase):
     uri: seda:q?durable=true
     steps:
       - transacted: {{}}
-      - idempotentConsumer: {{ header: eventId, idempotentRepository: inbox, steps: [log: a] }}
+      - idempotentConsumer: {{ header: eventId, idempotentRepository: inbox, steps: [to: "sql:DELETE FROM t"] }}
       - idempotentConsumer: {{ header: id, idempotentRepository: inbox, steps: [log: b] }}
       - aggregate: {{ correlationExpression: {{ header: id }}, aggregationStrategy: GroupedBody, completionTimeout: 1s, steps: [log: c] }}
 {others}""")
@@ -436,6 +436,9 @@ class Schemas(InSchemas, unittest.TestCase):
         for scope, found in ("keys", []), ("all", ["no tenant"]):
             self.assertEqual(self.warnings(f"&tenantScope={scope}", call, '- from: { uri: "direct:web", steps: [to: "direct:on-book"] }'),
                              (0, found))
+        shared_route = '- from: { uri: "direct:web", steps: [to: "direct:stop"] }\n- from: { uri: "direct:stop", steps: [to: "%s"] }'
+        for target, found in ("seda:t?durable=true&operation=cancel&timerKey=${body}", []), ("sql:DELETE FROM t", ["no tenant"]):
+            self.assertEqual(self.warnings("", 'to: "direct:stop"', shared_route % target)[1], found)
         self.assertEqual(self.warnings("&tenantScope=all&tenantKind=database", call)[0], 78)
 
 

@@ -56,7 +56,7 @@ KEYED = """
             - { simple: "${header.eventType} == 'drop'", steps: [to: "seda:timers?durable=true&timerKey=${body}&operation=cancel"] }
             - { simple: "${header.eventType} == 'settle'", steps: [to: "direct:settle"] }
 - route:
-    #OLD
+    suppressWarnings: mixed-tenants
     from:
       uri: direct:settle
       steps:
@@ -74,9 +74,6 @@ class KeyCases:
     def keyed(self, scope, key="", **options):
         self.cluster.sql("CREATE TABLE IF NOT EXISTS notes (what text)")
         routes = KEYED.replace("PREFIX", self.prefix).replace("SCOPE", scope).replace("KEY", key)
-        if scope == "none" or options:  # keys are shared, or 0.5.0 refuses the route that both kinds of messages reach
-            routes = routes.replace("#OLD", "suppressWarnings: mixed-tenants").replace(
-                '- from:\n    uri: "outbox:plain', '- from:\n    suppressWarnings: mixed-tenants\n    uri: "outbox:plain')
         return self.start((self.cluster.folder / "routes.yaml").read_text() + routes, **options)
 
     def noted_for_all(self, *notes):
