@@ -280,6 +280,11 @@ Route& Route::route_id(std::string name) {
   return *this;
 }
 
+Route& Route::suppress_warnings(std::string rules) {
+  spec_->options.push_back(option_text("suppressWarnings", std::move(rules), spec_->where));
+  return *this;
+}
+
 Route& Route::auto_startup(const cpp_detail::Switch& value) {
   spec_->options.push_back(option_text("autoStartup", value.text, spec_->where));
   return *this;

@@ -51,6 +51,7 @@ class Route : public Steps {
   Steps& id(std::string name) {
     return spec_->steps.empty() ? route_id(std::move(name)) : Steps::id(std::move(name));
   }
+  Route& suppress_warnings(std::string rules);  // for the whole route, with its source and handlers
   Route& auto_startup(const cpp_detail::Switch& value);
   OnException on_exception(std::string exceptions, Here here = Here::current());
   Route& dead_letter_channel(std::string uri, Named options = {}, Here here = Here::current());

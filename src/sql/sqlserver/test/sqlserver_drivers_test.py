@@ -51,7 +51,8 @@ class FreeTds(unittest.TestCase):
 
     def log_of(self, on: TdsMock, statements: tuple[str, ...] = (), *more: Any, **options: str) -> str:
         source = {"url": f"sqlserver://app:{PASSWORD}@127.0.0.1:{on.port}/shop", **self.driver(), **options}
-        log = run_once(PROGRAM, source, [{"to": f"sql:{text}"} for text in statements], *more)
+        steps = [{"to": {"uri": f"sql:{text}", "suppressWarnings": "no-effect/state-outside-block"}} for text in statements]
+        log = run_once(PROGRAM, source, steps, *more)
         self.assertNotIn(PASSWORD, log)
         return log
 
@@ -157,9 +158,9 @@ class FreeTds(unittest.TestCase):
             with self.subTest(text, **options), server() as on:
                 on.answers = answers
                 log = self.log_of(on, (text, "SELECT 1"), **options)
-                self.assertEqual("failed with" in log, "ends with its statement" in log, log)
+                self.assertNotIn("failed with", log)
                 self.assertEqual((clears in "".join(on.batches), len(on.logins)), (cleared, logins))
-                self.assertEqual("ends with its statement" in log, (cleared or "CONTEXT" in text) and not options, log)
+                self.assertEqual("ends with its statement" in log, "enter" in text, log)
 
     def test_a_batch_that_fails_before_its_cleanup_ends_its_session(self) -> None:
         with server() as on:
