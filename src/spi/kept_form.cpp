@@ -12,6 +12,7 @@ constexpr std::string_view kFormHeader = "drom.bodyForm";
 constexpr std::string_view kPlain = "plain";
 constexpr std::string_view kReceived = "received";  // UTF-8, which stays legible in its row
 constexpr std::string_view kExact = "exact";
+constexpr std::string_view kRestored = "restored";  // so that a second call changes nothing
 
 }  // namespace
 
@@ -43,7 +44,7 @@ Result<void> restore_body(Message& message) {
     return Error(ErrorKind::data, "the stored body of this send is damaged",
                  "no step before sendCaptured may change the body");
   message.body = std::move(*body);
-  message.headers.set(kFormHeader, kPlain);
+  message.headers.set(kFormHeader, kRestored);
   return {};
 }
 

@@ -1,6 +1,7 @@
 """Each recipe has the common form, passes its proof, and is found by `drom doc`. docs_test.py runs their tests.
 
 Argument: the program `drom`."""
+import os
 import re
 import subprocess
 import sys

@@ -118,12 +118,12 @@ class Postgres(AllDrivers, Target):
     def test_two_bad_events_of_a_log_are_given_up(self):
         self.bad_ones("postgres", FAST + "&mode=log", ["a-bad", "b-bad", "c-1", "a-2", "b-2"])
 
-    def test_a_classic_queue_of_rabbitmq_gives_up_a_bad_message(self):
+    def test_a_classic_queue_of_rabbitmq_keeps_a_bad_message_and_serves_the_others(self):
         self.start("rabbitmq", "&deadLetterExchange=unknown-errors&deadLetterQueue=unknown-errors&requeueDelay=10ms")
         self.refuse("%bad%")
         self.service.send(["a-bad", "b-1"])
-        until(lambda: "a message is rejected" in self.service.engine.log(), "the dead letter", 0.1)
-        self.assertEqual(self.got(), ["b-1"])
+        until(lambda: self.service.engine.log().count("not serving") > 12, "more attempts than an outbox makes", 0.1)
+        self.assertEqual((self.got(), "a message is rejected" in self.service.engine.log()), (["b-1"], False))
 
     def test_a_lone_row_outlasts_a_short_outage(self):
         self.start("sql", MARK_FAILED)

@@ -159,12 +159,10 @@ class QueueSubscription final : public broker::Subscription {
           "a message that cannot succeed is put back and comes again; give deadLetterExchange, or "
           "the route a dead letter channel, or rejectAndDontRequeue=true where the queue has dead "
           "letters of its own");
-    // An unknown error has a limit, and a classic queue would forget the attempts.
-    const bool counted_here = error.reason == ErrorReason::unknown && gives_up(options_);
-    if (verdict.counts && !counted_here) ++q_->failed_in_row;
+    if (verdict.counts) ++q_->failed_in_row;
     // One message that waits too long would make the broker close the channel of all.
     const bool overdue = q_->shard.clock.steady() - one.since >= options_.consumer_timeout / 6 * 5;
-    one.returns = (verdict.counts && !limited() && !counted_here) || (overdue && !demand().probing);
+    one.returns = (verdict.counts && !limited()) || (overdue && !demand().probing);
     return false;
   }
 
