@@ -26,7 +26,7 @@ class Pages(DeskCase):
 
     def test_a_guess_is_listed_and_needs_no_attention(self):
         self.start()
-        self.send("/in/parcels", "without a key")
+        self.assertEqual(self.service.request("POST", "/in/parcels", b"without a key")[0], 400)
         self.open("")
         expect(self.card("Guesses")).to_contain_text("The key is missing")
         expect(self.card("Guesses")).to_contain_text("desk.yaml:")

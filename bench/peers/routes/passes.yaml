@@ -1,7 +1,7 @@
 # Calls direct:work a hundred times for each entry of the outer list, then once more to show its result.
 - route:
     from:
-      uri: timer:pass?period=10&delay=0
+      uri: timer:pass?period=10ms&delay=0
       steps:
         - setBody: { constant: "@hundred@" }
         - unmarshal: { json: {} }

@@ -1,4 +1,3 @@
-#include "base/error_reason.hpp"
 #include "broker/source.hpp"
 #include "connectors/rabbitmq/consumer_link.hpp"
 #include "connectors/rabbitmq/ends.hpp"

@@ -27,7 +27,7 @@ class Mariadb(Case):
         self.start(STORES + query("all", "DELETE FROM ledger", 'transacted: {}, to: "outbox:x", '))
         self.load(6)
         self.assertNotIn("safe update", self.cluster.log())
-        self.assertEqual([self.post(0, "/all"), self.cluster.count("ledger")], [422, 6])
+        self.assertEqual([self.post(0, "/all"), self.cluster.count("ledger")], [503, 6])
         self.assertIn("sql_mode ANSI_QUOTES", self.cluster.log())
 
     @unittest.skipIf("DROM_PREFIX_MARIADB" in os.environ, "MySQL has no EXECUTE IMMEDIATE")

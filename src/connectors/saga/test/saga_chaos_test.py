@@ -33,7 +33,7 @@ ROUTES = """
     - {name: sagas, type: drom.sqlSagaService, properties: {lease: LEASE, retryDelay: 20ms, maxRetryDelay: 100ms,
                                                            maxRetryAttempts: 1000, maxRecoveries: 4}}
 - from:
-    uri: timer:pull?delay=0&period=2
+    uri: timer:pull?delay=0&period=2ms
     steps:
       - to: "{{target}}/next"
       - unmarshal: {json: {}}
@@ -64,7 +64,7 @@ ROUTES = """
             - sagaStep: {name: a, action: "{{target}}/a/do", compensation: "{{target}}/a/undo", maxAttempts: 2}
             - sagaWait: {name: packed}
             - sagaStep: {name: b, action: "{{target}}/b/do", compensation: "{{target}}/b/undo"}
-            - sagaStep: {name: c, action: "{{target}}/c/do", forwardOnly: true}
+            - sagaStep: {name: c, action: "{{target}}/c/do", forwardOnly: true, suppressWarnings: shadowed-value}
             - sagaStep: {name: confirm, transacted: true, action: "sql:insert into journal values (:#n, 'confirm')"}
 - from: {uri: "direct:agreed", steps: [to: "saga:signal?name=trip&event=agreed&correlation=${header.n}"]}
 - from: {uri: "direct:denied", steps: [transacted: {}, to: "saga:signal?name=trip&event=denied&correlation=${header.n}"]}

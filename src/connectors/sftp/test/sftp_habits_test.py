@@ -181,11 +181,11 @@ class Sources(HabitCase):
         self.until_logged("reading 'b' has given it a new time")
 
     def test_delete_wants_to_know_when_a_file_is_complete(self):
-        for options, warns in (({}, True), ({"readLock": "markerFile"}, True), ({"readLock": "none"}, False),
+        for options, warns in (({}, False), ({"readLock": "markerFile"}, True), ({"readLock": "none"}, False),
                                ({"readLock": "changed"}, False), ({"doneFileName": "ready"}, False)):
             code, said = self.validate(route(self.sftp(delete=True, **options), NOTE))
             self.assertEqual((code, "E0817" in said), (78 if warns else 0, warns), said)
-        self.assertNotIn("E0817", self.validate(route({**self.sftp(delete=True), "suppressWarnings": "E0817"}, NOTE))[1])
+        self.assertNotIn("E0817", self.validate(route({**self.sftp(delete=True, readLock="markerFile"), "suppressWarnings": "E0817"}, NOTE))[1])
 
 
 class Markers(HabitCase):
@@ -251,7 +251,7 @@ class Doctor(HabitCase):
         self.put("mailbox/empty", b"")
         before = self.files()
         sources = [route(self.sftp(user, user, readLock="changed"), NOTE) for user in ("mailbox", "timeless", "vague", "statless")]
-        report = doctor(sys.argv[1], [*sources, sending({"to": self.target(user="plain", initialDelay=None, delay=None)})])
+        report = doctor(sys.argv[1], [*sources, sending({"to": self.target(user="plain")})])
         report.expect("E0704.*'empty' is empty", "E0704.*gives no times")
         for said in ("reports a missing file as a failure", "refuses stat", "lacks posix-rename", "lacks fsync"):
             self.assertEqual(report.ok.count(said), 1, report.text)

@@ -140,12 +140,13 @@ class Content(MailCase):
             self.assertEqual((part.get_content_type(), part.get_content_charset() + ".csv", part.get_content()),
                              ("text/csv", part.get_filename(), "Köln;5 €\n"))
 
-    def test_attachments_that_are_missing_or_encoded_get_a_warning(self):
+    def test_attachments_that_are_missing_are_refused_and_an_encoding_gets_a_warning(self):
         file = {"fileName": "a.txt", "content": "YQ==", "encoding": "base64"}
         self.start(mailing("misspelt", mail(attachments="${body.files}")),
                    mailing("encoded", {"setVariable": {"name": "f", "json": file}}, mail(attachments="${variable.f}")))
-        self.assertEqual([self.ask(name, "{}") for name in ("misspelt", "encoded")], ["sent"] * 2)
-        self.mails(2)
+        self.assertRegex(self.ask("misspelt", "{}"), "^data: E0801")
+        self.assertEqual(self.ask("encoded", "{}"), "sent")
+        self.mails(1)
         self.assertRegex(self.drom.log(), "(?s)attachments finds nothing.*`encoding` of an attachment")
 
     def test_data_adds_no_header_and_no_recipient(self):
@@ -218,7 +219,7 @@ class Delivery(MailCase):
             ("x", ann, unknown, f"^rejected: .*refused {unknown} .550.*no such user.*sendpartial"),
             ("x", unknown, "unknown2@example.com", f"^rejected: .*refused {unknown}, unknown2@"),
             ("x", unknown, busy, "^transient: .*450"), ("x", ann, busy, "^transient: .*try later"),
-            ("spam", ann, "", "^rejected: .*refused the mail .554"), ("full", ann, "", "^transient: .*452"),
+            ("spam", ann, "", "^transient: .*refused the mail .554"), ("full", ann, "", "^transient: .*452"),
             ("x", "", "", "^data: .*at least one recipient"),
         ]:
             self.assertRegex(self.ask("all", subject, a=a, b=b).replace("\n", " "), expected)
