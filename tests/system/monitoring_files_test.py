@@ -37,14 +37,14 @@ ROUTES = """
         - to: seda:later?durable=true&delay=1d
         - to: { uri: "log:payments", parameters: { resilience: payments } }
         - circuitBreaker: { steps: [log: price] }
-        - idempotentConsumer: { constant: once, idempotentRepository: inbox, steps: [to: "seda:order"] }
+        - idempotentConsumer: { constant: once, suppressWarnings: constant-key, idempotentRepository: inbox, steps: [to: "seda:order"] }
         - aggregate:
             correlationExpression: { constant: a }
             aggregationStrategy: GroupedBody
             aggregationRepository: parcels
             completionSize: 9
             steps: [log: packed]
-- from: { uri: "outbox:orders", steps: [log: sent] }
+- from: { uri: "outbox:orders", suppressWarnings: unsafe-combination, steps: [log: sent] }
 - from: { uri: "seda:later?durable=true", steps: [log: due] }
 - from:
     uri: seda:order

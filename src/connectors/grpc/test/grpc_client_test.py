@@ -130,7 +130,8 @@ class Client(Case):
         peer = self.serve()
         stub = self.start(
             caller(
-                "one", ONE + "&userAgent=till&authenticationType=JWT&jwtSecret=s3cret&jwtAlgorithm=HMAC512", header("X-Api-Key", "ours")
+                "one", ONE + "&userAgent=till&authenticationType=JWT&jwtSecret=s3cret&jwtAlgorithm=HMAC512&returnHeaders=*",
+                header("X-Api-Key", "ours")
             ),
             route(OWN, PEER + "?method=One"),
         )

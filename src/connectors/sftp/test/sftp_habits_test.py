@@ -38,7 +38,7 @@ class HabitCase(SftpCase):
 
 class Mailboxes(HabitCase):
     def saved(self):
-        return {name.split("/")[1]: content for name, content in self.files(self.folder / "kept").items()}
+        return {name.split("/")[1]: content for name, content in self.files(self.folder / "kept").items() if "/.drom-" not in name}
 
     def test_a_file_that_is_gone_after_its_download_is_delivered(self):
         self.send()

@@ -42,6 +42,7 @@ NOT_SENT: dict[str, tuple[str, ...]] = {
     "src/sql/relay_lock": ("pragma_",),
     # Several other databases
     **dict.fromkeys(("src/outbox/table/dialect/standard_sql", "src/outbox/relay/blocked_rows", "src/outbox/relay/tenants/"), ("",)),
+    "src/saga/run/correlation": ("",),  # only for the tenants of those databases
     "src/durable/work_rows": ("(due_at, seq)",),
     "src/outbox/table/own_connection": ("payload_bytes",),
     "src/outbox/operate/work_pages": ("NOT NULL AND t.status",),
