@@ -112,7 +112,7 @@ def driver_batches() -> list[str]:
     with tds_mock() as server:
         server.answers = {"SELECT fails": error(50000), "Updateability": row(mode="READ_WRITE")}
         blocks = [{"transacted": {"isolation": "SERIALIZABLE", "steps": [{"to": f"sql:SELECT {what}"}]}} for what in ("1", "fails")]
-        blocks.append({"to": "sql:EXEC sp_set_session_context N'a', 1"})
+        blocks.append({"to": {"uri": "sql:EXEC sp_set_session_context N'a', 1", "suppressWarnings": "no-effect"}})
         run_once(PROGRAM, {"url": f"sqlserver://app:x@127.0.0.1:{server.port},127.0.0.1:{server.port}/shop?sslmode=disable&driver=freetds",
                            "init": "SELECT 1"}, blocks)
         return server.batches
