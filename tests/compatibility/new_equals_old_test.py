@@ -172,7 +172,7 @@ class KnownBreaks(unittest.TestCase):
                 "ordering": "total", "handler": "redeliver", "steps": ["wrap"], "payloads": ["1", "2"],
                 "refusal": {"number": 1, "code": "ZZ001", "times": 3}}
         simplest, found = shrunk(case, {}, released(""), released())
-        self.assertEqual(simplest, case | {"database": "sqlite", "target": "folder", "keys": False, "handler": "none", "steps": [],
+        self.assertEqual(simplest, case | {"database": "sqlite", "target": "folder", "keys": False, "handler": "none",
                                            "payloads": ["1"], "refusal": None})
         self.assertTrue(found)
 
