@@ -229,7 +229,7 @@ std::string one_line(std::string_view text) {
   text = without_end(text);
   text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
   const auto next = [&](size_t at) { return text.find_first_not_of(kBlanks, at + 1); };
-  size_t at = text.find('?');
+  size_t at = question_mark(text);
   // `? AND name=` is SQL, unless a new line begins there.
   const auto begins_options = [&] {
     if (next(at) == kNone) return false;
@@ -239,7 +239,7 @@ std::string one_line(std::string_view text) {
     // lint: allow(plugin-name) SQL text is not escaped as a URI is
     return between.empty() || between.find('\n') != kNone || !text.starts_with("sql:");
   };
-  while (at != kNone && !begins_options()) at = text.find('?', at + 1);
+  while (at != kNone && !begins_options()) at = question_mark(text, at + 1);
   if (at == kNone) return std::string(text);
   std::string out(without_end(text.substr(0, at)));
   while (at < text.size() && next(at) != kNone) {
@@ -290,6 +290,15 @@ std::string whole_url(std::string_view scheme, std::string_view url) {
   // lint: allow(plugin-name) the grammar of web addresses
   const bool whole = url.empty() || url.starts_with("http://") || url.starts_with("https://");
   return (whole ? std::string() : std::string(scheme) + "://") + std::string(url);
+}
+
+size_t question_mark(std::string_view text, size_t from) {
+  for (size_t at = from; at < text.size(); ++at) {
+    if (text[at] == '?') return at;
+    const size_t end = text.substr(at).starts_with("${") ? expression_end(text, at) : kNone;
+    if (end != kNone) at = end - 1;
+  }
+  return kNone;
 }
 
 size_t expression_end(std::string_view text, size_t begin) {

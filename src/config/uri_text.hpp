@@ -27,6 +27,8 @@ bool is_web_address(std::string_view text);
 // In a URL, a parameter of this name holds the URL's own query, escaped: none of it is an option.
 inline constexpr std::string_view kOwnQuery = "drom.query";
 
+// The first `?` outside of "${...}", where it is an operator; npos if there is none.
+size_t question_mark(std::string_view text, size_t from = 0);
 // The end of "${...}" that begins at `begin`, nested braces counted; npos when it never ends.
 size_t expression_end(std::string_view text, size_t begin);
 

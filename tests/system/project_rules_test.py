@@ -168,7 +168,7 @@ class Guesses(Project):
         self.check([self.SORT], (self.SKUS, {"body": self.SKUS[::-1], "warning": "E0803"}))
         self.check([limit], ({"total": "$5000"}, {"error": "data", "message": "E0803"}))
         for step, body, code, text in (self.SORT, self.SKUS, 0, "warning: [E0803]"), (limit, {"total": "$5"}, 78, "any fault: E0803"):
-            self.write(routes=route("sort", step, "to: 'http://127.0.0.1:9/a'", source="platform-http:/"))
+            self.write(routes=route("sort", step, "to: 'http://127.0.0.1:9/a?httpMethod=GET'", source="platform-http:/"))
             self.assertIn(text, self.drom("prove", ".", "--no-cure", "--body", json.dumps(body), code=code))
 
     def test_a_test_can_expect_and_forbid_a_warning(self):

@@ -222,7 +222,7 @@ class Work(Case):
         until(lambda: self.checked("timeline", q="42")["moments"])
         (item,) = self.checked("items", store="outbox:orders", cause=group["cause"])["items"]
         self.assertEqual(self.checked("summary", store="outbox:orders")["rows"][0]["dead"], 1)
-        self.assertEqual(self.checked("record", store="outbox:orders", id=item["id"])["record"]["key"], "42")
+        self.assertIn('"item": "tee"', self.checked("record", store="outbox:orders", id=item["id"])["record"]["payload"])
         body = self.checked("item", store="outbox:orders", id=item["id"])["messages"][0]["body"]
         selection = {"store": "outbox:orders", "ids": [item["id"]], "dryRun": True, "actor": "ada", "reason": "a typo"}
         dropped = self.checked("jobs", selection | {"action": "discard"})

@@ -88,7 +88,7 @@ std::string whole_uri(std::string_view uri, const std::vector<OptionText>& param
       options += '&' + parameter.name + '=' + without_marks(escape_option_value(*value), true);
     }
   }
-  if (!options.empty() && !out.contains('?')) options[0] = '?';
+  if (!options.empty() && question_mark(out) == kNone) options[0] = '?';
   return out + options;
 }
 

@@ -191,6 +191,7 @@ TEST_F(ToDynamic, KeepsDataFromBecomingOptions) {
 TEST_F(ToDynamic, KeepsDataFromBecomingAnotherHostOrPath) {
   EXPECT_EQ(uri_for("http://shop/a/${header.h}?x=1", "b/c?d#e%41"),
             "http://shop/a/b%2Fc%3Fd%23e%2541?x=1");
+  EXPECT_EQ(uri_for("http://shop/${header.none ?: 0}/${header.h}?x=1", "b"), "http://shop/0/b?x=1");
   EXPECT_EQ(uri_for("webhook:https://shop/${header.h}", "a#b"), "webhook:https://shop/a%23b");
   EXPECT_EQ(uri_for("https://${header.h}.shop/a", "eu"), "https://eu.shop/a");
   for (const char* value :

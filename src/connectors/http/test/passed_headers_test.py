@@ -134,12 +134,12 @@ class Types(HeaderCase):
 class Stale(HeaderCase):
     def stale(self):
         aside = {"to": {"uri": self.services.url + "/200", "variableReceive": "v"}}
-        return {"status": [self.to("204"), ROWS], "type": [ROWS, {"marshal": {"json": {}}}, body("rows:\n${body}")], "key": [header("X-API-Key", "k"), aside]}
+        return {"status": [self.to("204", returnHeaders="*"), ROWS], "type": [ROWS, {"marshal": {"json": {}}}, body("rows:\n${body}")], "key": [header("X-API-Key", "k"), aside]}
 
     def test_a_stale_header_is_removed_from_the_answer(self):
         meant = {"uri": "platform-http:/meant", "suppressWarnings": "stale-header/answer-status"}
         routes = [route("platform-http:/" + path, *steps) for path, steps in self.stale().items()]
-        self.start(*routes, route(meant, self.to("204"), ROWS))
+        self.start(*routes, route(meant, self.to("204", returnHeaders="*"), ROWS))
         self.assertEqual(self.call("status")[::2], (200, b'[{"a":1}]'))
         status, headers, _ = self.call("type")
         self.assertEqual((status, headers["Content-Type"]), (200, "text/plain; charset=utf-8"))
