@@ -20,7 +20,7 @@ struct LuaInProcess : ::testing::Test {
     return out;
   }
   Result<Value> in_child(const std::string& text, bool script, int64_t steps = kSteps) {
-    return child.call({text, List{steps, false}, script}, {milliseconds(60'000), 1 << 30}, ask);
+    return child.call({text, steps, script}, {milliseconds(60'000), 1 << 30}, ask);
   }
   // Runs twice, so that a leftover would show.
   void expect_same(const std::string& text) {

@@ -6,7 +6,7 @@
 
 namespace drom::lua {
 
-// The settings of a request are its budget of steps ; its input is true for the step `script`. The
+// The settings of a request are its budget of steps; its input is true for the step `script`. The
 // result is that of Run::execute().
 Sandbox::Serve make_interpreter();
 
