@@ -22,7 +22,7 @@ KEYED = """
                   - saga:
                       name: trip
                       correlation: { header: id }
-                      steps: [sagaWait: { name: paid, timeout: 1h }, sagaStep: { name: note, action: "NOTE" }]
+                      steps: [sagaWait: { name: paid, timeout: 1h }, sagaStep: { name: note, action: "direct:paid" }]
               - { simple: "${header.eventType} == 'pay'", steps: [to: "saga:signal?name=trip&event=paid&correlation=${header.id}"] }
               - { simple: "${header.eventType} == 'remind'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}&delay=1h"] }
               - { simple: "${header.eventType} == 'settle'", steps: [to: "direct:settle"] }
@@ -51,7 +51,7 @@ KEYED = """
                 - saga:
                     name: shared
                     correlation: { simple: "${body}" }
-                    steps: [sagaWait: { name: paid, timeout: 1h }, sagaStep: { name: note, action: "NOTE" }]
+                    steps: [sagaWait: { name: paid, timeout: 1h }, sagaStep: { name: note, action: "direct:paid" }]
             - { simple: "${header.eventType} == 'remind'", steps: [to: "seda:quiet?durable=true&timerKey=${body}&delay=1h"] }
             - { simple: "${header.eventType} == 'drop'", steps: [to: "seda:timers?durable=true&timerKey=${body}&operation=cancel"] }
             - { simple: "${header.eventType} == 'settle'", steps: [to: "direct:settle"] }
@@ -62,6 +62,9 @@ KEYED = """
       steps:
         - to: "saga:signal?name=shared&event=paid&correlation=${header[outbox.key]}"
         - to: "seda:quiet?durable=true&timerKey=${header[outbox.key]}&operation=cancel"
+- route:
+    suppressWarnings: mixed-tenants
+    from: { uri: "direct:paid", steps: [setBody: { simple: "${exchangeProperty.SagaResults[paid]}" }, to: "NOTE"] }
 - from: { uri: "seda:quiet?durable=true", steps: [log: rings] }
 - from: { uri: "seda:timers?durable=true", steps: [to: "NOTE"] }
 - from:
