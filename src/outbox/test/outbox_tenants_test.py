@@ -103,7 +103,7 @@ class Scenarios:
         routes = (self.cluster.folder / "routes.yaml").read_text() + f"""
 - beans: [{{ name: inbox, type: drom.sqlIdempotentRepository }}]
 - from:
-    uri: "outbox:x?{options or f'tenants={self.prefix}*'}&maxPollDelay=200&lease=3s{self.options}"
+    uri: "outbox:x?{options or f'tenants={self.prefix}*'}&tenantScope=keys&maxPollDelay=200&lease=3s{self.options}"
     steps: [{steps} validate: {{ simple: "${{body}} != 'bad'" }}, {RECORD.replace(chr(10), "")}]"""
         return self.start(routes)
 
@@ -332,7 +332,7 @@ class Schemas(InSchemas, unittest.TestCase):
       - to: outbox:merged
       - unmarshal: {{ json: {{}} }}
       - to: outbox:merged
-      - setBody: {{ constant: another event }}
+      - setBody: {{ constant: "[2]" }}
       - to: outbox:merged
 - from:
     uri: outbox:own?maxPollDelay=50
@@ -374,7 +374,7 @@ class Schemas(InSchemas, unittest.TestCase):
         relay = self.start((self.cluster.folder / "routes.yaml").read_text() + f"""
 - from:
     uri: "outbox:x?tenants={self.prefix}*&tenantScope=all&maxPollDelay=50"
-    steps: [{insert}, transacted: {{}}, to: "seda:q?durable=true&delay=1h", {insert}]
+    steps: [{insert}, transacted: {{ steps: [to: "seda:q?durable=true&delay=1h", {insert}] }}]
 - from: {{ uri: "seda:q?durable=true", steps: [{insert}] }}""")
         for tenant in "abab":
             self.send(tenant, "any", tenant)
@@ -424,18 +424,18 @@ class Schemas(InSchemas, unittest.TestCase):
         return ran.returncode, sorted(re.findall(r"all tenants share this (\w+)",
                                                  ran.stdout + ran.stderr) + re.findall(r"have (no tenant)", ran.stderr))
 
-    def test_keys_that_tenants_share_are_reported(self):
+    def test_keys_that_tenants_share_are_refused(self):
+        none = "&tenantScope=none"
         call, shared = 'toD: "direct:on-${header.eventType}"', ["correlation", "correlation", "correlationExpression", "key", "timerKey"]
-        self.assertEqual(self.warnings("", call), (0, shared))
-        self.assertEqual(self.warnings("&tenantScope=keys", call), (0, []))
-        self.assertEqual(self.warnings("", 'setHeader: { name: id, simple: "${header.tenant}/${body}" }, ' + call), (0, []))
-        self.assertEqual(self.warnings("", 'setHeader: { name: id, simple: "tenant-${body[tenant_no]}" }, ' + call), (0, shared))
-        self.assertEqual(self.warnings("", 'toD: "log:${header.tenant}"'), (0, []))
-        self.assertEqual(self.warnings("&tenantScope=keys", 'to: "outbox:y"',
-                                       '- from: { uri: "outbox:y", steps: [to: "direct:on-book"] }'), (0, shared))
+        self.assertEqual(self.warnings(none, call), (78, shared))
+        self.assertEqual(self.warnings("", call), (0, []))
+        self.assertEqual(self.warnings(none, 'setHeader: { name: id, simple: "${header.tenant}/${body}" }, ' + call), (0, []))
+        self.assertEqual(self.warnings(none, 'setHeader: { name: id, simple: "tenant-${body[tenant_no]}" }, ' + call), (78, shared))
+        self.assertEqual(self.warnings(none, 'toD: "log:${header.tenant}"'), (0, []))
+        self.assertEqual(self.warnings("", 'to: "outbox:y"', '- from: { uri: "outbox:y", steps: [to: "direct:on-book"] }'), (0, []))
         for scope, found in ("keys", []), ("all", ["no tenant"]):
             self.assertEqual(self.warnings(f"&tenantScope={scope}", call, '- from: { uri: "direct:web", steps: [to: "direct:on-book"] }'),
-                             (0, found))
+                             (78 if found else 0, found))
         shared_route = '- from: { uri: "direct:web", steps: [to: "direct:stop"] }\n- from: { uri: "direct:stop", steps: [to: "%s"] }'
         for target, found in ("seda:t?durable=true&operation=cancel&timerKey=${body}", []), ("sql:DELETE FROM t", ["no tenant"]):
             self.assertEqual(self.warnings("", 'to: "direct:stop"', shared_route % target)[1], found)
