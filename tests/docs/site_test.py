@@ -66,7 +66,7 @@ class Site(unittest.TestCase):
 
     def test_tables_fit_and_code_keeps_its_lines(self):
         too_wide = "all => all.filter(it => it.getBoundingClientRect().right > innerWidth || it.scrollWidth > it.clientWidth + 1).length"
-        paths = "reference/components/outbox", "reference/defaults", "guide/limits", "guide/settings", "guide/attempts", "guide/errors"
+        paths = "reference/components/outbox", "reference/errors", "guide/limits", "guide/settings", "guide/attempts", "guide/errors"
         for width in 1280, 390:
             for path in paths:
                 with self.subTest(width=width, page=path):
