@@ -33,7 +33,7 @@ class SlowWays {
     return one;
   }
 
-    SlowWays* outer_;
+  SlowWays* outer_;
   std::string place_;
   std::set<std::string> seen_;
 };

@@ -47,7 +47,7 @@ bool is_guess_code(std::string_view type) {
 // Guesses::judge takes it apart.
 std::string code_of(const Hazard& hazard) {
   std::string out(rule_of(hazard.rule).code);
-    if (hazard.name.empty()) return out;
+  if (hazard.name.empty()) return out;
   out += "#" + std::string(hazard.name);
   return hazard.certainty == Certainty::uncertain ? out + "#advice" : out;
 }

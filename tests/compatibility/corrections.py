@@ -16,7 +16,7 @@ class Corrections:
     def __init__(self, version, text):
         self.prefix = f"{PREFIX}{version}: "
         fields = [line.split("\t") for line in text.splitlines() if line.startswith(PREFIX)]
-        assert all(len(line) == 3 and line[1].strip() for line in fields), "each line of corrected.txt needs a reason and a value, after tabs"
+        assert all(len(line) == 3 and line[1].strip() for line in fields), "each line of corrected.txt needs a reason and a value"
         self.pinned = {name: json.loads(value) for name, _, value in fields}
 
     def name(self, route):

@@ -279,7 +279,8 @@ class Guesses(unittest.TestCase):
         (self.folder / "routes.yaml").write_text(
             PAGES +
             "- errorHandler: { deadLetterChannel: { deadLetterUri: 'file:dead' } }\n"
-            f"- from: {{ uri: 'platform-http:/a', steps: [to: 'http://127.0.0.1:{api.server_port}/?paging=#pages', throwException: {{ message: stop }}] }}\n")
+            f"- from: {{ uri: 'platform-http:/a', steps: [to: 'http://127.0.0.1:{api.server_port}/?paging=#pages', "
+            f"throwException: {{ message: stop }}] }}\n")
         service = self.start()
         service.request("GET", "/a")
         self.assertEqual([re.findall(r"\d", file.read_text()) for file in self.folder.glob("dead/*")], [["1", "2"]], service.log())

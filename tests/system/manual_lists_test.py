@@ -74,11 +74,11 @@ class Incidents(unittest.TestCase):
 class Settings(unittest.TestCase):
     """Each text "drom.NAME" of the source is a setting unless it is known to be something else, so a new one cannot be overlooked."""
     # Headers and properties of messages, attributes of spans, names at brokers, and a file.
-    OTHER = """EvaluationAborted aliases attempt batch bodyForm callId caught claims column columnTypes contentEncoding data_source endpoint
-        envelope error eventId event_id event_type exact failed_at file. format. forwardsAll header headerTypes heartbeat keptMethod key keyless
-        laterPart letter letterRoute letterSource local lookUp. members messageId outbox outcome partKey query received release repeats requestId
-        route sagaResult sagaShared sagaVariables schema.json seda setHeaders sourceGroup steering. step subscription. target tenant threadName trace
-        withoutEnvelope writtenMethod"""
+    OTHER = """EvaluationAborted aliases attempt batch bodyForm callId caught claims column columnTypes contentEncoding data_source
+        endpoint envelope error eventId event_id event_type exact failed_at file. format. forwardsAll header headerTypes heartbeat
+        keptMethod key keyless laterPart letter letterRoute letterSource local lookUp. members messageId outbox outcome partKey query
+        received release repeats requestId route sagaResult sagaShared sagaVariables schema.json seda setHeaders sourceGroup steering.
+        step subscription. target tenant threadName trace withoutEnvelope writtenMethod"""
     # What the source compares names with, or puts names together from.
     BEGINNINGS = "hist history. http http. management management. resilience. run. stall vault."
     # The file that puts names together, the pattern of their ends, and their beginning.

@@ -195,7 +195,8 @@ class Guesses(Project):
     def test_a_case_is_suppressed_alone_and_by_its_rule(self):
         step = "setBody: { jq: '[(.a | sort), .b * 2]', suppressWarnings: '%s' }"
         passes = {"body": [["10", "9"], "55"]}
-        for name, expected in (("no-effect", {"error": "data", "message": "E0803", "warning": "E0803"}), ("mixed-kinds/no-number", passes | {"warning": "E0803"}),
+        for name, expected in (("no-effect", {"error": "data", "message": "E0803", "warning": "E0803"}),
+                               ("mixed-kinds/no-number", passes | {"warning": "E0803"}),
                                ("E0803/No-Number", passes | {"warning": "E0803"}), ("mixed-kinds", passes), ("E0803", passes)):
             self.check([step % name], ({"a": ["9", "10"], "b": "5"}, expected), failOnWarning=True)
 

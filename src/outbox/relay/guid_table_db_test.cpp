@@ -48,8 +48,7 @@ class GuidTableDb : public ForeignDb {
   }
   int64_t act(const std::string& action, const work::Item& row) {
     OutboxWork store(*database, *clock, {resolved(), "events"});
-    const Result<work::Changed> done =
-        harness.run(store.act({action, {row.id}, "ann"}));
+    const Result<work::Changed> done = harness.run(store.act({action, {row.id}, "ann"}));
     EXPECT_TRUE(done.ok()) << done.error().message();
     return done ? done->count : -1;
   }

@@ -27,7 +27,8 @@ KEYED = """
               - { simple: "${header.eventType} == 'remind'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}&delay=1h"] }
               - { simple: "${header.eventType} == 'settle'", steps: [to: "direct:settle"] }
               - { simple: "${header.eventType} == 'ring'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}"] }
-              - { simple: "${header.eventType} == 'cancel'", steps: [to: "seda:timers?durable=true&timerKey=${header.id}&operation=cancel"] }
+              - simple: ${header.eventType} == 'cancel'
+                steps: [to: "seda:timers?durable=true&timerKey=${header.id}&operation=cancel"]
               - { simple: "${header.eventType} == 'end'", steps: [bean: { ref: groups, method: "forceCompletionOfGroup(${header.id})" }] }
               - { simple: "${header.eventType} == 'endAll'", steps: [bean: { ref: groups, method: forceCompletionOfAllGroups }] }
               - simple: ${header.eventType} == 'pair'
@@ -40,7 +41,8 @@ KEYED = """
                       completionSize: 2
                       steps: [setBody: { simple: "${body[0]}+${body[last]}=${exchangeProperty.CamelAggregatedCorrelationKey}" }, to: "NOTE"]
             otherwise:
-              steps: [transacted: { steps: [idempotentConsumer: { header: id, name: once, idempotentRepository: inbox, steps: [to: "NOTE"] }] }]
+              steps:
+                - transacted: { steps: [idempotentConsumer: { header: id, name: once, idempotentRepository: inbox, steps: [to: "NOTE"] }] }
 - from:
     uri: "outbox:plain?maxPollDelay=50&lease=3s"
     steps:
@@ -91,7 +93,8 @@ class KeyCases:
         self.noted_for_all("old-once1")
         self.assertEqual(old.stop(), 0)
         self.keyed("keys")
-        for kind, key in ("book", "1"), ("pay", "1"), ("ring", "1"), ("cancel", "2"), ("pair", "1"), ("end", "2"), ("endAll", "1"), ("once", "1"):
+        for kind, key in (("book", "1"), ("pay", "1"), ("ring", "1"), ("cancel", "2"), ("pair", "1"), ("end", "2"), ("endAll", "1"),
+                          ("once", "1")):
             self.send("B-2", kind, "b-" + kind, key)
         self.noted_for_all("b-pay", "b-ring", "b-pair+b-pair=1", "b-once")
         self.assertEqual(self.cluster.count("drom_timer WHERE timer_key IS NOT NULL AND owner IS NULL"), 2)

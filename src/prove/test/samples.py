@@ -12,7 +12,8 @@ DECLINED = """inline: |
             correlation: { simple: "${body[id]}" }
             steps:
               - sagaStep: { name: flight, action: "http://trips.invalid/flights", compensation: "direct:cancel" }
-              - sagaStep: { name: charge, action: "http://trips.invalid/charges", compensation: "http://trips.invalid/refunds", suppressWarnings: E0806 }
+              - sagaStep: { name: charge, action: "http://trips.invalid/charges", compensation: "http://trips.invalid/refunds",
+                            suppressWarnings: E0806 }
 tests:
   - name: declined
     mocks: { "http://trips.invalid/*": {}, "http://trips.invalid/charges": { status: 402 } }

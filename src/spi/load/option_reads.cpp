@@ -26,7 +26,7 @@ const Reads* declared_reads(const ExpressionSpec& spec, std::string_view text,
   if (const auto found = known.find(key); found != known.end()) return &found->second;
   Languages languages = context.registry().languages();
   languages.watcher = nullptr;
-    const size_t scripts = scripts_loaded();
+  const size_t scripts = scripts_loaded();
   const SlowWays unreported;
   ExpressionPtr compiled;
   for (const ExpressionUse use : {ExpressionUse::value, ExpressionUse::predicate}) {

@@ -197,6 +197,7 @@ class BrokerCase(unittest.TestCase):
         """How often each route has reported a loss. The log has each only once."""
         out = Counter()
         with urllib.request.urlopen(f"http://127.0.0.1:{self.management}/metrics") as page:
-            for route, count in re.findall(r'^drom_guesses_total\{route="(\w+)",rule="dropped-property"\S* (\d+)$', page.read().decode(), re.M):
+            for route, count in re.findall(r'^drom_guesses_total\{route="(\w+)",rule="dropped-property"\S* (\d+)$',
+                                           page.read().decode(), re.M):
                 out[route] += int(count)
         return out

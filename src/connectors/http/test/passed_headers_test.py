@@ -134,7 +134,8 @@ class Types(HeaderCase):
 class Stale(HeaderCase):
     def stale(self):
         aside = {"to": {"uri": self.services.url + "/200", "variableReceive": "v"}}
-        return {"status": [self.to("204", returnHeaders="*"), ROWS], "type": [ROWS, {"marshal": {"json": {}}}, body("rows:\n${body}")], "key": [header("X-API-Key", "k"), aside]}
+        return {"status": [self.to("204", returnHeaders="*"), ROWS], "type": [ROWS, {"marshal": {"json": {}}}, body("rows:\n${body}")],
+                "key": [header("X-API-Key", "k"), aside]}
 
     def test_a_stale_header_is_removed_from_the_answer(self):
         meant = {"uri": "platform-http:/meant", "suppressWarnings": "stale-header/answer-status"}

@@ -185,7 +185,8 @@ class Sources(HabitCase):
                                ({"readLock": "changed"}, False), ({"doneFileName": "ready"}, False)):
             code, said = self.validate(route(self.sftp(delete=True, **options), NOTE))
             self.assertEqual((code, "E0817" in said), (78 if warns else 0, warns), said)
-        self.assertNotIn("E0817", self.validate(route({**self.sftp(delete=True, readLock="markerFile"), "suppressWarnings": "E0817"}, NOTE))[1])
+        meant = {**self.sftp(delete=True, readLock="markerFile"), "suppressWarnings": "E0817"}
+        self.assertNotIn("E0817", self.validate(route(meant, NOTE))[1])
 
 
 class Markers(HabitCase):
