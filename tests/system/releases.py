@@ -18,7 +18,8 @@ def released_program(folder, settings=AS_IN_ITS_MANUAL):
     if packed.exists() and not program.exists():
         program.write_bytes(lzma.decompress(packed.read_bytes()))
         program.chmod(0o755)
-    if not packed.exists() or platform.machine() != "x86_64" or subprocess.run([program, "--version"], capture_output=True, check=False).returncode:
+    is_usable = packed.exists() and platform.machine() == "x86_64"
+    if not is_usable or subprocess.run([program, "--version"], capture_output=True, check=False).returncode:
         raise unittest.SkipTest(f"there is no program of release {LAST} that runs here")
     launcher.write_text(f'#!/bin/sh\nexec env {settings} {shlex.quote(str(program))} "$@"\n')
     launcher.chmod(0o755)

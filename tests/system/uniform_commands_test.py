@@ -118,7 +118,8 @@ class Sqlite(unittest.TestCase):
             text = re.sub(r'"(now|\w+_ms|target)": ?(-?\d+|"[^"]*")', "", text)
             return re.sub(r" +", " ", re.sub(r"-?\b(\d+(ms|s|m))+\b", "AGE", text))
 
-        self.cluster.until(lambda: all(store["counts"]["due"] + store["counts"]["running"] == 0 for store in self.api("stores")["stores"]), "all rests")
+        self.cluster.until(lambda: all(store["counts"]["due"] + store["counts"]["running"] == 0 for store in self.api("stores")["stores"]),
+                           "all rests")
         for command, _, state, table in KINDS:
             (item,) = self.rows(command, "list", "--key", "T-2003", "--state", state, *table)
             for words in ["status"], ["list"], ["list", "--key", "T-2004"], ["show", str(item["id"])]:
@@ -134,7 +135,8 @@ class Sqlite(unittest.TestCase):
     def test_show_masks_the_secrets_of_a_message(self):
         self.assertEqual(self.node.request("/orders?order=T-1", '{"password": "hush", "n": 1}')[0], 200)
         for command, _, state, table in KINDS:
-            self.cluster.until(lambda words=(command, "list", "--key", "T-1", "--state", state, *table): self.rows(*words), "it is given up")
+            self.cluster.until(lambda words=(command, "list", "--key", "T-1", "--state", state, *table): self.rows(*words),
+                               "it is given up")
             (item,) = self.rows(command, "list", "--key", "T-1", "--state", state, *table)
             for source in [], self.url:
                 shown = self.drom(command, "show", str(item["id"]), "--json", *table, *source)
