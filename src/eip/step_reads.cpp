@@ -26,7 +26,7 @@ ResolvedTarget resolved_target(const StepSpec& send, BuildContext& context) {
   Diagnostics repeated;
   const std::string uri = resolve_uri(written->text, context.properties(), written->where, repeated)
                               .value_or(written->text);
-  const size_t query = std::min(uri.find('?'), uri.size());
+  const size_t query = std::min(question_mark(uri), uri.size());
   const size_t path = std::min(std::min(uri.find(':'), query) + 1, query);
   ResolvedTarget out{uri.substr(path, query - path), uri.substr(query)};
   const ComponentInfo* const component = context.registry().component_of(uri);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/uri_text.hpp"
 #include "model/attachment.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/load/call_sites.hpp"
@@ -120,7 +121,7 @@ Delivering delivery_of(const Exchange& exchange, const Scope& scope) {
 
 void Deliveries::add_lookup(BuildContext& context, std::string_view uri) {
   const RouteGraph::Route& route = RouteGraph::current(context);
-  if (uri.find("${", uri.find('?')) != std::string_view::npos)
+  if (uri.find("${", question_mark(uri)) != std::string_view::npos)
     of(context).lookups_.insert(CallSites::step_key(route.id, route.step));
 }
 

@@ -1,5 +1,6 @@
 #include "eip/send/send.hpp"
 
+#include "config/uri_text.hpp"
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/send/deferred_send.hpp"
@@ -143,7 +144,7 @@ void note_written_send(Producer& producer, const Location& where, SendOptions& o
 }
 
 std::string written_query(const std::string& uri, const std::vector<OptionText>& parameters) {
-  std::string query = uri.substr(std::min(uri.find('?'), uri.size()));
+  std::string query = uri.substr(std::min(question_mark(uri), uri.size()));
   for (const OptionText& parameter : parameters)
     query += "&" + parameter.name + "=" + parameter.text;
   return query;

@@ -151,8 +151,9 @@ class Stale(HeaderCase):
         self.drom.until(lambda: self.drom.log().count("is removed from the answer") == 3, "three warnings")
 
     def test_a_body_that_is_not_sent_fails_before_the_call(self):
-        self.serve_all({"a": [self.to("200", q=1)]})
-        self.assertEqual((self.call("a")[0], self.services.seen), (400, {}))
+        computed = {"toD": {"uri": self.services.url + "/${header.none ?: 200}/${header.X-Shop-Id}?q=1", "variableReceive": "v"}}
+        self.serve_all({"a": [self.to("200", q=1)], "b": [computed]})
+        self.assertEqual((self.call("a")[0], self.call("b")[0], self.services.seen), (400, 400, {}))
 
 
 if __name__ == "__main__":
