@@ -2,7 +2,9 @@
 # `./dev image` builds the last stage of this file too, and supplies the stage `tree` itself.
 
 FROM docker.io/library/debian:13 AS build
-RUN apt-get update && apt-get install -y --no-install-recommends g++
+# ./dev takes GCC, CMake and Python from conda-forge.
+COPY --from=docker.io/mambaorg/micromamba:latest /bin/micromamba /usr/local/bin/
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
 WORKDIR /src
 COPY . .
 RUN ./dev package 13 && mkdir /package && mv build/package/dromedary_*deb13_*.deb /package

@@ -22,7 +22,7 @@ int main() {
 
 def seconds(compiler: str, source: str) -> float:
     began = time.monotonic()
-    subprocess.run([compiler, "-std=c++20", "-DBOOST_ASIO_SEPARATE_COMPILATION", f"-I{INCLUDE}", "-c", "-o/dev/null", "-xc++", "-"],
+    subprocess.run([compiler, "-std=c++23", "-DBOOST_ASIO_SEPARATE_COMPILATION", f"-I{INCLUDE}", "-c", "-o/dev/null", "-xc++", "-"],
                    input=source, text=True, check=True)
     return time.monotonic() - began
 

@@ -13,7 +13,7 @@
 #include "bare/stores.hpp"
 #include "bare/verdict.hpp"
 #include "observe/counters.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 
 namespace drom::bench {
 namespace {

@@ -17,7 +17,7 @@
 #include "bare/stores.hpp"
 #include "bare/verdict.hpp"
 #include "drom/drom.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 
 namespace {
 

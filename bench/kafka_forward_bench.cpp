@@ -18,7 +18,7 @@
 #include "bare/verdict.hpp"
 #include "connectors/kafka/test/kafka_admin.hpp"
 #include "observe/counters.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 
 namespace drom::bench {
 namespace {

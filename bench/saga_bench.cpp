@@ -6,7 +6,7 @@
 #include "bare/stores.hpp"
 #include "bare/verdict.hpp"
 #include "drom/dsl/saga.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 #include "outbox/table/sql.hpp"
 #include "saga/store/store.hpp"
 #include "sql/inbox/sql_idempotent_repository.hpp"

@@ -7,12 +7,15 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
 endif()
 
-# A package must start on a system that has only Debian's C++ library.
-if(DROM_DEBIAN_LIBSTDCXX)
-  execute_process(COMMAND /usr/bin/g++ -print-libgcc-file-name
-    OUTPUT_VARIABLE libgcc OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-  cmake_path(GET libgcc PARENT_PATH gcc_folder)
-  string(APPEND CMAKE_CXX_FLAGS " --gcc-install-dir=${gcc_folder}")
+# ./dev names the folder of a GCC that it has installed, because clang would take Debian's C++ library.
+set(DROM_GCC_FOLDER "$ENV{DROM_GCC_FOLDER}" CACHE PATH "For clang: the folder with libgcc.a of GCC 16")
+if(DROM_GCC_FOLDER AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  string(APPEND CMAKE_CXX_FLAGS " --gcc-install-dir=${DROM_GCC_FOLDER}")
+  list(APPEND CMAKE_BUILD_RPATH ${DROM_GCC_FOLDER})
+endif()
+include(${CMAKE_CURRENT_LIST_DIR}/DromGcc.cmake)
+if(DROM_GCC_MISSING)
+  message(FATAL_ERROR "Dromedary needs ${DROM_GCC_MISSING}")
 endif()
 
 # No machine path in a binary: __FILE__ and debug lines are relative to the repository.

@@ -33,31 +33,28 @@ endfunction()
 add_library(drom_options INTERFACE)
 drom_package(Threads libc6-dev)
 find_package(Boost 1.81 CONFIG REQUIRED)
-set(boost_parts json url)
+set(boost_parts json)
 if(Boost_VERSION VERSION_LESS 1.89)  # later ones have only the headers of Boost.System
   list(PREPEND boost_parts system)
 endif()
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS ${boost_parts})
 set(boost ${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev)
-drom_users_need(package "libboost-system${boost} libboost-json${boost} libboost-url${boost}"
+drom_users_need(package "libboost-system${boost} libboost-json${boost}"
   Boost ${Boost_VERSION} EXACT CONFIG COMPONENTS ${boost_parts})
 list(TRANSFORM boost_parts PREPEND Boost::)
 drom_client_package(OpenSSL libssl-dev OpenSSL::SSL OpenSSL::Crypto)
 drom_lazy(openssl ${OPENSSL_CRYPTO_LIBRARY} ${OPENSSL_SSL_LIBRARY})
-set(sqlite SQLite::SQLite3)
-if(CMAKE_VERSION VERSION_GREATER_EQUAL 4.3)
-  set(sqlite SQLite3::SQLite3)
-endif()
-drom_client_package(SQLite3 libsqlite3-dev ${sqlite})
+drom_client_package(SQLite3 libsqlite3-dev SQLite3::SQLite3)
 drom_lazy(sqlite ${SQLite3_LIBRARIES})
 drom_package(ZLIB zlib1g-dev)
 drom_package(yaml-cpp libyaml-cpp-dev)
-drom_package(spdlog libspdlog-dev)
 find_path(PCRE2_INCLUDE pcre2.h REQUIRED)
 find_library(PCRE2_LIBRARY pcre2-8 REQUIRED)
 drom_users_need(library libpcre2-dev pcre2-8)
+find_library(UNISTRING_LIBRARY unistring REQUIRED)  # LGPL, so always the shared one
+drom_users_need(library libunistring-dev unistring)
 set(DROM_LINK_LIBRARIES
-  Threads::Threads Boost::headers ${boost_parts} ZLIB::ZLIB yaml-cpp spdlog::spdlog pcre2-8)
+  Threads::Threads Boost::headers ${boost_parts} ZLIB::ZLIB yaml-cpp pcre2-8 unistring)
 # Where GNU libiconv is installed, as with conda-forge's libxml2, its iconv.h hides that of the C library.
 find_library(DROM_ICONV_LIBRARY iconv)
 if(DROM_ICONV_LIBRARY)
@@ -100,7 +97,10 @@ file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/include/generated/sqlserver.hpp CONT
 drom_optional(DROM_BROTLI brotli/decode.h brotlidec libbrotli-dev "HTTP bodies in the coding br are refused" LINKED)
 drom_optional(DROM_AMQP proton/connection_driver.h qpid-proton libqpid-proton11-dev
   "the connectors for AMQP 1.0 are left out")
-drom_optional(DROM_XML libxml/parser.h xml2 libxml2-dev "the plugins for XML are left out" libxml2)
+set(DROM_XML ON)  # for `USES xml` of a plugin
+find_path(DROM_XML_INCLUDE libxml/parser.h PATH_SUFFIXES libxml2 REQUIRED)
+find_library(DROM_XML_LIBRARY xml2 REQUIRED)
+drom_client_library(xml2 libxml2-dev ${DROM_XML_LIBRARY})
 # Later releases have another API, and resolve the editions that src/codec/protobuf/editions.cpp reads as unknown fields.
 find_path(DROM_PROTOBUF_INCLUDE google/protobuf/compiler/importer.h)
 if(DROM_PROTOBUF AND DROM_PROTOBUF_INCLUDE)
@@ -115,15 +115,14 @@ drom_optional(DROM_PROTOBUF google/protobuf/compiler/importer.h protobuf libprot
   "the plugins for Protocol Buffers are left out" LINKED)
 # Users of the library must compile with these too: the library carries Asio's own code.
 # Asio would recycle two coroutine frames and take the others from aligned_alloc; operator new is faster.
-set(DROM_PUBLIC_DEFINITIONS BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING
-  BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION)
+set(DROM_PUBLIC_DEFINITIONS BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING BOOST_ASIO_SEPARATE_COMPILATION)
 
 # Only this repository needs the rest.
 find_package(CLI11 REQUIRED)
 if(DROM_TESTS)
   enable_testing()
   find_package(GTest REQUIRED)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 endif()
 if(DROM_BENCH)
   find_package(benchmark REQUIRED)
@@ -134,7 +133,7 @@ target_include_directories(drom_options INTERFACE
 target_compile_options(drom_options INTERFACE -Wall -Wextra -Wpedantic -Wnon-virtual-dtor -Wshadow)
 target_compile_definitions(drom_options INTERFACE
   ${DROM_PUBLIC_DEFINITIONS}
-  SPDLOG_FMT_EXTERNAL $<$<BOOL:${DROM_POSTGRES}>:DROM_POSTGRES=1>
+  $<$<BOOL:${DROM_POSTGRES}>:DROM_POSTGRES=1>
   $<$<BOOL:${DROM_MYSQL}>:DROM_MYSQL=1>
   $<$<BOOL:${DROM_BROTLI}>:DROM_BROTLI=1>
   DROM_VERSION="${PROJECT_VERSION}")

@@ -24,7 +24,7 @@ function(drom_pch name)
 endfunction()
 
 add_library(drom STATIC $<TARGET_OBJECTS:drom_pch_std> $<TARGET_OBJECTS:drom_pch_asio>)
-target_compile_features(drom INTERFACE cxx_std_20)
+target_compile_features(drom INTERFACE cxx_std_23)
 target_compile_definitions(drom INTERFACE ${DROM_PUBLIC_DEFINITIONS})
 # Our own programs get the warnings and private headers of this repository; those of users do not.
 if(PROJECT_IS_TOP_LEVEL OR DROM_TESTS)

@@ -1,7 +1,7 @@
 # Script: writes OUTPUT from lazy_libraries.cpp.in for the functions that the object files or archives
 # CALLERS use of LIBRARIES, a list of part=path. NM and OBJDUMP are the tools. WANTED gets the linker's
 # options that ask for all these functions.
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 
 function(output_of variable)
   execute_process(COMMAND ${ARGN} OUTPUT_VARIABLE ${variable} ERROR_QUIET COMMAND_ERROR_IS_FATAL ANY)

@@ -17,8 +17,7 @@ trap 'rm -rf "$work"' EXIT
 cd "$work"
 
 # A file of each library whose code is inside the program.
-built_in=(/usr/include/{boost/version.hpp,yaml-cpp/yaml.h,spdlog/spdlog.h,fmt/format.h,CLI/CLI.hpp}
-  "$libraries/libstdc++.so.6")
+built_in=(/usr/include/{boost/version.hpp,yaml-cpp/yaml.h,CLI/CLI.hpp})
 [[ ! -e $libraries/libprotobuf.a ]] || built_in+=("$libraries/libprotobuf.a")
 
 # owner FILE: its package. dpkg knows some files by their path before /usr was merged.
@@ -40,6 +39,9 @@ stage() {
     cp "/usr/share/doc/$package/copyright" "$doc/licences/$package"
     dpkg-query -W -f '${Package}: Debian source package ${source:Package} ${source:Version}\n' "$package"
   done | sort -u >"$doc/licences/SOURCES"
+  # The program contains the C++ library of GCC 16. Debian's has the same licence, the GPL with the runtime library exception.
+  cp "/usr/share/doc/libstdc++6/copyright" "$doc/licences/gcc"
+  echo "gcc: libstdc++ and libgcc of GCC $(g++ -dumpfullversion), from https://gcc.gnu.org" >>"$doc/licences/SOURCES"
 }
 
 # seal FOLDER PACKAGE: makes the .deb of the folder. Standard input has the fields that differ between the packages.
@@ -101,11 +103,12 @@ make_dev_deb() {
   [[ -e dev/usr/lib/libdrom_trampolines.a ]] || kinds+='|client_package|client_library'
   depends=$(grep -oP "^_drom_($kinds)\\(\"\\K[^\"]+" "$config" | xargs -n1 | sort -u | xargs)
   seal dev dromedary-dev <<END
-Depends: dromedary (= $version-1~deb$release), ${depends// /, }, g++, cmake, make | ninja-build
+Depends: dromedary (= $version-1~deb$release), ${depends// /, }, make | ninja-build
 Section: libdevel
 Description: integration engine with transactional guarantees - C++ library
  The static library, its headers and the CMake package, for programs that
- define routes and steps in C++20 or C++23.
+ define routes and steps in C++23. It needs GCC 16 and CMake 4.4,
+ which conda-forge has.
 END
 }
 

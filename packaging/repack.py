@@ -84,12 +84,14 @@ def make_wheel(folder: Path, version: str, cpu: str, content: Files) -> Path:
 
 
 def make_npm_package(folder: Path, version: str, fields: dict[str, object], content: Files) -> Path:
-    manifest = {"name": "drom", "version": version, "description": SUMMARY, "license": "Apache-2.0", "bin": {"drom": "drom.sh"},
+    manifest = {"name": "drom", "version": version, "description": SUMMARY, "license": "Apache-2.0", "bin": {"drom": "drom.js"},
+                "preferUnplugged": True,  # Yarn would leave the program in a ZIP file
                 "os": ["linux"], "libc": ["glibc"], **fields}
     if repository := os.environ.get("GITHUB_REPOSITORY"):  # npm takes a package from a workflow only if it names the repository
         manifest["repository"] = {"type": "git", "url": f"git+https://github.com/{repository}.git"}
     files = {
         "package.json": File(json.dumps(manifest, indent=2).encode() + b"\n"),
+        "drom.js": own_file("drom.js", 0o755),
         "drom.sh": own_file("drom.sh", 0o755),
         "below_npm.js": own_file("below_npm.js"),
         "README.md": own_file("README.md"),

@@ -2,6 +2,7 @@
 roots=$(realpath -m "${DROM_ROOTS:-build/roots}")
 declare -A codenames=([12]=bookworm [13]=trixie)
 native=$(dpkg --print-architecture)
+. tools/toolchain.sh
 
 # gnu_cpu ARCHITECTURE: the name that compilers, qemu and the archive have for this Debian architecture.
 gnu_cpu() {
@@ -52,13 +53,15 @@ in_root() {
 # in_build_root SYSTEM COMMAND...: in a system that is kept. It sees the repository as /src, with a build folder of its own.
 # In one like 13-arm64 the tools are this machine's, the libraries are for arm64, and ./dev cross-builds.
 in_build_root() {
-  local release=${1%-*} target=$native options=('--include=git,g++') cross=()
+  local release=${1%-*} target=$native options=('--include=git,dpkg-dev') cross=() cpu=()
   if [[ $1 == *-* ]]; then
     target=${1#*-}
     options=("--architectures=$native,$target" "--include=git,dpkg-dev,crossbuild-essential-$target")
+    cpu=("$(gnu_cpu "$target")")
     cross=(CMAKE_TOOLCHAIN_FILE=/src/cmake/cross.cmake CC="$(gnu_cpu "$target")-linux-gnu-gcc" dpkg-architecture -a "$target" -c)
   fi
   make_root "build-$1" "$release" "${options[@]}"
   mkdir -p build "$roots/build-$1"/{src,build}
-  in_root "build-$1" env -C /src "${cross[@]}" "${@:2}"
+  tools_for_root "$roots/build-$1" "${cpu[@]}"
+  in_root "build-$1" env -C /src PATH=/src/build/tools/bin:/usr/sbin:/usr/bin:/sbin:/bin "${cross[@]}" "${@:2}"
 }

@@ -37,7 +37,8 @@ verb_package() {
   for release in ${words[*]:-12 13}; do
     [[ -n ${codenames[$release]:-} ]] || fail "no package for '$release': expected Debian 12 or 13, and amd64 or arm64"
     if [[ $release == "$debian" && $target == "$architecture" ]] && loads_debians_libstdcxx; then
-      need "${build_packages[@]}" dpkg-dev patchelf python3 tdsodbc
+      need "${build_packages[@]}" dpkg-dev patchelf tdsodbc
+      need_tools python
       [[ $architecture == "$(dpkg --print-architecture)" ]] || preset=release
       if [[ $preset == tuned ]]; then tuned_program; fi
       compile "$preset" drom_exe drom_eager drom_builders
@@ -59,7 +60,8 @@ verb_try-install() {
   [[ ${#words[@]} -gt 0 || $target == "$architecture" ]] || words=(12 13)
   [[ ${#words[@]} -gt 0 ]] || words=(12 13 source source-here)
   # shellcheck disable=SC2046
-  [[ ${words[*]} == source* ]] || need openssl postgresql python3-venv $(command -v npm >/dev/null || echo npm)
+  [[ ${words[*]} == source* ]] || need openssl postgresql $(command -v npm >/dev/null || echo npm)
+  need_tools gcc cmake python
   emulated "$target" tests/install/try_packages.sh "$target" "${words[@]}"
 }
 
@@ -80,6 +82,7 @@ verb_test-arm() {
     return
   fi
   need "${build_packages[@]}" "${configure_packages[@]}" ca-certificates curl locales openssl sqlite3 tzdata
+  need_tools gcc cmake python
   quietly configuring cmake --preset release -DDROM_TESTS=ON || fail "cmake --preset release failed"
   compile release quick_tests drom_chaos
   export DROM_TEST_SLOWDOWN=${DROM_TEST_SLOWDOWN:-4}

@@ -1,19 +1,16 @@
 # Test headers_alone (tools/headers_alone.py). This target is never built: it puts into compile_commands.json the
-# options for files that no other target compiles. Public headers get C++20 and no precompiled headers, as in a user's build.
+# options for files that no other target compiles. Public headers get no precompiled headers, as in a user's build.
 set(anchors ${PROJECT_BINARY_DIR}/headers_alone/internal.cpp ${PROJECT_BINARY_DIR}/headers_alone/public.cpp)
 foreach(anchor ${anchors})
   file(CONFIGURE OUTPUT ${anchor} CONTENT "// anchors a command\n")
 endforeach()
 set_property(SOURCE ${PROJECT_BINARY_DIR}/headers_alone/public.cpp PROPERTY SKIP_PRECOMPILE_HEADERS ON)
-set_property(SOURCE ${PROJECT_BINARY_DIR}/headers_alone/public.cpp PROPERTY COMPILE_OPTIONS -std=c++20)
 add_library(headers_alone OBJECT EXCLUDE_FROM_ALL ${anchors})
 target_link_libraries(headers_alone PRIVATE drom_options drom_switches GTest::gtest)
 target_include_directories(headers_alone PRIVATE ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/bench)
 target_compile_definitions(headers_alone PRIVATE DROM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_precompile_headers(headers_alone REUSE_FROM drom_pch_test)
-if(DROM_XML)
-  target_include_directories(headers_alone SYSTEM PRIVATE ${DROM_XML_INCLUDE})
-endif()
+target_include_directories(headers_alone SYSTEM PRIVATE ${DROM_XML_INCLUDE})
 drom_python_test(headers_alone tools/headers_alone.py ${PROJECT_BINARY_DIR})
 drom_python_test(gcc_front_end tools/gcc_front_end.py ${PROJECT_BINARY_DIR})
 set_tests_properties(headers_alone gcc_front_end PROPERTIES SKIP_RETURN_CODE 77)

@@ -1,8 +1,9 @@
 # Sourced by ./dev: the compiler and the libraries from conda-forge, in build/conda. cmake/conda.cmake uses them.
 # No version is fixed without a reason, so this build also meets the releases that Debian will have later.
 
-conda_core=(clangxx lld cmake ninja python gtest libboost-devel openssl zlib yaml-cpp spdlog pcre2 cli11 libsqlite libpq)
-conda_optional=(brotli libxml2-devel mariadb-connector-c unixodbc)
+conda_core=(clangxx lld "libstdcxx-devel_linux-$(uname -m | sed s/x86_//)>=16" "cmake>=4.4" ninja "python>=3.15" gtest
+  libboost-devel openssl zlib yaml-cpp libunistring libxml2-devel pcre2 cli11 libsqlite libpq)
+conda_optional=(brotli mariadb-connector-c unixodbc)
 # Each plugin names its own in its CMakeLists.txt.
 mapfile -t -O "${#conda_optional[@]}" conda_optional < <(
   grep -ohP 'CONDA \K[a-z0-9._=+ -]+' src/*/*/CMakeLists.txt | xargs -rn 1)

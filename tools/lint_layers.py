@@ -8,7 +8,7 @@ from lint_text import LITERAL, line_of
 # Lowest first: a layer includes only itself and layers before it.
 MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe", "resilience",
           "net/stream", "net/http/wire", "net/http/client", "net/http/server",
-          "credentials", "net/amqp", "net/aws", "broker", "files", "login", "codec", "codec/xml", "codec/protobuf", "sql",
+          "credentials", "codec/xml", "net/amqp", "net/aws", "broker", "files", "login", "codec", "codec/protobuf", "sql",
           "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay", "durable", "saga",
           "eip", "eip/steps", "engine", "dsl"]
 PLUGINS = ["formats", "languages", "connectors", "rest"]

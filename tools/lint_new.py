@@ -22,7 +22,6 @@ LLVM = Path("/usr/lib/llvm-22")
 LAST_UNCHECKED = "d7cdb36ad867d28abf13ca082f495156900dd3b3"
 NOT_OF_THE_BUILD = ("cmake/", "tools/tidy_scope.cpp")  # parts of the build itself; a plugin that needs the headers of clang
 FEW = 100
-OLDEST_PYTHON = "--target-version=py311"  # the scripts also run in the Debian 12 systems that build and try the packages
 
 
 def passes(command: list[str], files: list[str]) -> bool:
@@ -115,7 +114,8 @@ def check(root: Path, build: Path, request: Request) -> int:
     formatted = {*(slow_checks.git(root, "ls-files", "*.[ch]pp") or ()), *cpp}
     results = [
         passes(["clang-format-22", "--dry-run", "-Werror"], list(filter(os.path.exists, formatted))),
-        passes([f"{PYTHON_TOOLS}/ruff", "check", "--no-cache", "--select=E,F,W,B,UP", "--line-length=140", OLDEST_PYTHON], python),
+        passes([f"{PYTHON_TOOLS}/ruff", "check", "--no-cache", "--select=E,F,W,B,UP", "--line-length=140",
+                "--target-version=py315"], python),
         passes([f"{PYTHON_TOOLS}/mypy", "--strict", "--follow-imports=silent", f"--cache-dir={build}/mypy"], programs),
     ]
     tidied = tidy(root, build, cpp, request)

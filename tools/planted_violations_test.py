@@ -19,7 +19,7 @@ from slow_checks import COMMITS_BACK, FAILED, PASSED, SKIPPED, Request, Unit
 
 ROOT = Path(__file__).resolve().parent.parent
 FILES = {
-    "CMakeLists.txt": f"""cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": f"""cmake_minimum_required(VERSION 4.4)
 project(planted CXX)
 set(CMAKE_CXX_STANDARD 20)
 include({ROOT}/cmake/DromUnity.cmake)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 LLD = "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld"
-PROJECT = f"""cmake_minimum_required(VERSION 3.25)
+PROJECT = f"""cmake_minimum_required(VERSION 4.4)
 project(ordered CXX)
 set(CMAKE_CXX_STANDARD 20)
 add_compile_options(-ffunction-sections)

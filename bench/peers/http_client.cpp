@@ -16,7 +16,7 @@
 #include "bare/paced_source.hpp"
 #include "bare/turns.hpp"
 #include "drom/drom.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 
 namespace {
 

@@ -1,5 +1,5 @@
 # The quickstart as a C++ program: cmake -S . -B build -DCMAKE_PREFIX_PATH=<where Dromedary is installed>
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 project(quickstart_cpp LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)

@@ -1,4 +1,4 @@
-// below_npm.js PROGRAM ARGS...: stands between npm and the program. A terminal sends Ctrl-C to both, and npm passes
+// below_npm.js PROGRAM ARGS...: stands between npm or Yarn and the program. A terminal sends Ctrl-C to both, and npm passes
 // its signal on. That second signal would end drom at once, so it stops here.
 "use strict";
 const { spawn } = require("node:child_process");

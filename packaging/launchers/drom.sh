@@ -1,5 +1,5 @@
 #!/bin/sh
-# The command `drom` of the npm package. The program takes the place of this shell, and so gets each signal itself.
+# Starts the program of the npm package, for drom.js. The program takes the place of this shell, and so gets each signal itself.
 # A launcher that stays would pass on a signal that was sent to both, and a second signal ends drom at once.
 
 refuse() {

@@ -8,7 +8,7 @@
 #include "app/embedded_sends.hpp"
 #include "base/thrown.hpp"
 #include "engine/inside.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 #include "rt/worker_pool.hpp"
 
 namespace drom {

@@ -1,6 +1,7 @@
 // Without OpenSSL: any message can need base64, and none should cause a library to be loaded.
 #include "base/base64.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 
@@ -34,8 +35,14 @@ std::string encode_base64(std::string_view bytes) {
   return out;
 }
 
-// Accepts what OpenSSL's EVP_DecodeBlock accepts, because that decides which key a secret means.
 std::optional<std::string> decode_base64(std::string_view text) {
+  const size_t padding = std::min(text.find('='), text.size());
+  if (text.size() - padding > 2 || (padding < text.size() && !text.ends_with('=')))
+    return std::nullopt;
+  return decode_base64_key(text);
+}
+
+std::optional<std::string> decode_base64_key(std::string_view text) {
   static constexpr auto kValues = letter_values();
   if (text.size() % 4 != 0) return std::nullopt;
   const size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
@@ -55,6 +62,30 @@ std::optional<std::string> decode_base64(std::string_view text) {
   }
   out.resize(out.size() - padding);
   return out;
+}
+
+Result<std::string> read_base64(std::string_view text) {
+  std::string letters;
+  letters.reserve(text.size() + 2);
+  bool padded = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i] == '-' ? '+' : text[i] == '_' ? '/' : text[i];
+    const bool is_letter =
+        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '/' && c <= '9') || c == '+';
+    if (is_letter && !padded) {
+      letters += c;
+    } else if (c == '=') {
+      padded = true;
+    } else if (c != '\n' && c != '\r' && c != ' ' && c != '\t') {
+      return Error(ErrorKind::data,
+                   "invalid base64: byte " + std::to_string(i) +
+                       (is_letter ? " follows the padding" : " is not in its alphabet"));
+    }
+  }
+  if (letters.size() % 4 == 1)
+    return Error(ErrorKind::data, "invalid base64: it ends inside a byte");
+  letters.append((4 - letters.size() % 4) % 4, '=');
+  return decode_base64(letters).value_or("");
 }
 
 }  // namespace drom

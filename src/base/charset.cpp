@@ -4,10 +4,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <optional>
+#include <utility>
 
-#include "base/stated_charset.hpp"
+#include "base/pdf.hpp"
 #include "base/text.hpp"
-#include "base/text_decoder.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -30,6 +31,7 @@ std::string iconv_name(const std::string& charset) {
   const std::string name = ascii_lower(charset);
   if (name == "shift_jis" || name == "shift-jis" || name == "sjis") return "cp932";
   if (name == "gb2312") return "gbk";
+  if (name == "ks_c_5601-1987") return "cp949";
   return charset;
 }
 
@@ -73,47 +75,13 @@ class Converter {
 };
 
 Error unknown(std::string_view charset) {
-  return Error(ErrorKind::data, "the character set '" + std::string(charset) + "' is not known",
-               "known are UTF-8, UTF-16, ISO-8859-1, windows-1252 and the others of iconv");
+  return Error(ErrorKind::data, "the character set '" + valid_utf8(charset) + "' is not known",
+               kCharsetHint);
 }
 
-// Without a byte order mark UTF-16 and UTF-32 are big-endian (RFC 2781); iconv takes the machine's.
-std::string with_byte_order(std::string_view bytes, std::string_view charset) {
-  std::string name = ascii_lower(charset);
-  const bool marked = bytes.starts_with("\xFE\xFF") || bytes.starts_with("\xFF\xFE") ||
-                      bytes.starts_with(std::string_view("\0\0\xFE\xFF", 4));
-  if (!marked && (name == "utf-16" || name == "utf-32")) name += "be";
-  return name;
+Error not_in(std::string_view charset) {
+  return Error(ErrorKind::data, "the text is not " + std::string(charset), kCharsetHint);
 }
-
-size_t find_non_ascii(std::string_view bytes, size_t from = 0) {
-  while (from < bytes.size() && (bytes[from] & 0x80) == 0) ++from;
-  return from;
-}
-
-// In windows-1252 an accented letter before a closing sign or a caron is valid UTF-8 too: Fuß“.
-bool begins_with_utf8_letter(std::string_view bytes) {
-  if (bytes.empty() || static_cast<unsigned char>(bytes[0]) < 0xC2) return false;
-  const auto lead = static_cast<unsigned char>(bytes[0]);
-  const std::string_view character = bytes.substr(0, lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2);
-  if (find_invalid_utf8(character) != std::string_view::npos) return false;
-  constexpr std::string_view kBehindLetters =
-      "\x85\x8A\x8B\x8E\x91\x92\x93\x94\x96\x97\x99\x9A\x9B\x9E\xA0\xAB\xAD\xAE\xB0\xB2\xB3\xB4\xB7\xBB";
-  return lead <= 0xC5 || character.find_first_not_of(kBehindLetters, 1) != std::string_view::npos;
-}
-
-// Windows labels windows-1252 as ISO-8859-1, which has control characters where the two differ.
-bool is_western(std::string_view charset) {
-  const std::string name = ascii_lower(charset);
-  return name == "iso-8859-1" || name == "latin1" || name == "windows-1252" || name == "cp1252";
-}
-
-// Programs that convert a Western document to UTF-8 often leave its declaration as it was.
-std::string_view western_or_utf8(std::string_view bytes) {
-  return begins_with_utf8_letter(bytes.substr(find_non_ascii(bytes))) ? "UTF-8" : "windows-1252";
-}
-
-}  // namespace
 
 std::string_view marked_charset(std::string_view bytes) {
   using namespace std::string_view_literals;
@@ -124,73 +92,124 @@ std::string_view marked_charset(std::string_view bytes) {
   return bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF") ? "UTF-16" : "";
 }
 
-std::string_view declared_charset(std::string_view bytes) {
+std::string_view written_encoding(std::string_view bytes) {
   if (!bytes.starts_with(kDeclarationStart)) return {};
   std::string_view head = bytes.substr(0, kDeclarationBytesMax);
   head = head.substr(0, head.find("?>"));
   if (head.find_first_of(" \t\r\n") != kDeclarationStart.size()) return {};
   const size_t quote = head.find_first_of("\"'", head.find("encoding"));
-  if (quote == std::string_view::npos) return {};
+  if (quote == kNone) return {};
   const std::string_view rest = head.substr(quote + 1);
-  const std::string_view name = rest.substr(0, rest.find(head[quote]));
+  return rest.substr(0, rest.find(head[quote]));
+}
+
+// Opens `converter` for the text that begins with `head`, unless that is UTF-8. Returns its charset.
+Result<std::string_view> open_for(std::string_view head, std::string_view named,
+                                  std::optional<Converter>& converter) {
+  const std::string_view charset = text_charset(head, named);
+  // ASCII in UTF-16 is valid UTF-8, and valid in the other byte order, so it would pass as nonsense.
+  const auto zeros = [head](size_t at) { return head.size() > 3 && !head[at] && !head[at + 2]; };
+  const bool is_assumed = named.empty() && is_utf8_charset(charset);
+  std::string name = ascii_lower(charset);
+  // Without a mark these are big-endian (RFC 2781); iconv would take the machine's order.
+  const bool unordered = (name == "utf-16" || name == "utf-32") && marked_charset(head).empty();
+  if ((zeros(0) && is_assumed) || (zeros(1) && (is_assumed || unordered)))
+    return Error(ErrorKind::data, "the text looks like UTF-16 without a byte order mark",
+                 "name UTF-16LE or UTF-16BE in the option `charset` of the source or of "
+                 "convertBodyTo, or in the Content-Type");
+  if (is_utf8_charset(charset)) return std::string_view("UTF-8");
+  if (is_name(charset)) converter.emplace("UTF-8", unordered ? name + "be" : name);
+  if (!converter || !converter->known()) return unknown(charset);
+  return charset;
+}
+
+}  // namespace
+
+std::string_view meant_by_label(std::string_view label) {
+  return is_among(ascii_lower(label), {"iso-8859-1", "latin1"}) ? "windows-1252" : label;
+}
+
+std::string_view declared_charset(std::string_view bytes) {
+  const std::string_view name = written_encoding(bytes);
   // A declaration that is readable as ASCII is not in UTF-16, although .NET often says so.
   return ascii_lower(name).starts_with("utf") && !is_utf8_charset(name) ? "" : name;
 }
 
-std::string_view stated_charset(std::string_view bytes) {
-  using namespace std::string_view_literals;
-  if (const std::string_view marked = marked_charset(bytes); !marked.empty()) return marked;
-  if (bytes.starts_with("<\0?\0"sv)) return "UTF-16LE";
-  if (bytes.starts_with("\0<\0?"sv)) return "UTF-16BE";
-  const std::string_view declared = declared_charset(bytes);
-  return is_western(declared) ? western_or_utf8(bytes) : declared;
+void declare_charset(std::string& text, std::string_view charset) {
+  const std::string_view old = written_encoding(text);
+  if (!old.empty() && ascii_lower(old) != ascii_lower(charset))
+    text.replace(static_cast<size_t>(old.data() - text.data()), old.size(), charset);
 }
 
-bool has_utf8_letters(std::string_view bytes) {
-  for (size_t at = 0; (at = find_non_ascii(bytes, at)) < bytes.size(); ++at)
-    if (begins_with_utf8_letter(bytes.substr(at))) return true;
-  return false;
+std::string_view text_charset(std::string_view bytes, std::string_view named) {
+  using namespace std::string_view_literals;
+  if (const std::string_view marked = marked_charset(bytes); !marked.empty()) return marked;
+  if (!named.empty()) return named;
+  if (bytes.starts_with("<\0?\0"sv)) return "UTF-16LE";  // XML 1.0, appendix F
+  if (bytes.starts_with("\0<\0?"sv)) return "UTF-16BE";
+  if (!bytes.starts_with(kDeclarationStart)) return "UTF-8";
+  const std::string_view declared = declared_charset(bytes);
+  return declared.empty() ? "UTF-8" : meant_by_label(declared);
+}
+
+bool is_binary_data(std::string_view bytes, std::string_view charset) {
+  const std::string name = ascii_lower(charset);
+  const bool is_wide =
+      !is_utf8_charset(name) &&
+      (name.starts_with("utf") || name.starts_with("ucs") || name.starts_with("unicode"));
+  return is_pdf(without_byte_order_mark(bytes)) || (!is_wide && bytes.contains('\0'));
 }
 
 bool is_utf8_charset(std::string_view charset) {
-  const std::string name = ascii_lower(charset);
-  return name == "utf-8" || name == "utf8" || name == "us-ascii" || name == "ascii";
+  return charset == "UTF-8" ||
+         is_among(ascii_lower(charset), {"utf-8", "utf8", "us-ascii", "ascii"});
 }
 
 bool is_known_charset(std::string_view charset) {
   return is_name(charset) && Converter("UTF-8", std::string(charset)).known();
 }
 
-Result<std::string> decode_text(std::string_view bytes, std::string_view charset) {
-  if (is_utf8_charset(charset)) {
-    const size_t bad = find_invalid_utf8(bytes);
-    if (bad == std::string_view::npos) return std::string(without_byte_order_mark(bytes));
-    return Error(ErrorKind::data, "byte " + std::to_string(bad) + " of the text is no UTF-8");
+Result<std::string_view> decode_text(std::string_view bytes, std::string_view named,
+                                     std::string& buffer) {
+  std::optional<Converter> converter;
+  const Result<std::string_view> charset = open_for(bytes, named, converter);
+  if (!charset) return charset;
+  std::string_view text = bytes;
+  size_t bad = kNone;
+  if (converter) {
+    buffer.clear();
+    if (std::string_view rest = bytes; !converter->convert(rest, buffer)) bad = buffer.size();
+    if (buffer.starts_with(kByteOrderMark)) buffer.erase(0, kByteOrderMark.size());
+    if (bad == kNone && buffer != bytes) declare_charset(buffer, "UTF-8");
+    text = buffer;
+  } else {
+    text = without_byte_order_mark(bytes);
+    bad = find_invalid_utf8(text);
   }
-  if (!is_name(charset)) return unknown(charset);
-  Converter converter("UTF-8", with_byte_order(bytes, charset));
-  if (!converter.known()) return unknown(charset);
-  std::string out;
-  std::string_view rest = bytes;
-  if (!converter.convert(rest, out))
-    return Error(ErrorKind::data, "byte " + std::to_string(bytes.size() - rest.size()) +
-                                      " of the text is no " + std::string(charset));
-  return std::string(without_byte_order_mark(out));
+  if (bad == kNone) return text;
+  return error_in_line(text, bad, not_in(*charset).what, kCharsetHint);
+}
+
+Result<std::string> decode_text(std::string_view bytes, std::string_view named) {
+  std::string buffer;
+  const Result<std::string_view> text = decode_text(bytes, named, buffer);
+  if (!text) return text.error();
+  return buffer.empty() ? std::string(*text) : std::move(buffer);
 }
 
 Result<std::string> encode_text(std::string_view text, std::string_view charset) {
-  if (is_utf8_charset(charset)) return std::string(text);
+  std::string declared(text);
+  declare_charset(declared, charset);
+  if (is_utf8_charset(charset)) return declared;
   if (!is_name(charset)) return unknown(charset);
   Converter converter(std::string(charset), "UTF-8");
   if (!converter.known()) return unknown(charset);
   std::string out;
-  std::string_view rest = text;
+  std::string_view rest = declared;
   if (converter.convert(rest, out)) return out;
-  size_t length = 1;
-  while (length < rest.size() && is_utf8_tail(rest[length])) ++length;
   return Error(ErrorKind::data,
                "the character set " + std::string(charset) + " has no '" +
-                   std::string(rest.substr(0, length)) + "'",
+                   valid_utf8(rest.substr(0, character_offset(rest, 1))) + "'",
                "choose UTF-8, or replace the character first");
 }
 
@@ -203,17 +222,10 @@ class TextDecoder::State {
     bytes_ += chunk;
     if (!chosen_) {
       if (!last && !has_head()) return {};
-      if (Result<void> chosen = choose(); !chosen) return chosen;
-    }
-    if (western_) {
-      const size_t ascii = find_non_ascii(bytes_);
-      out.append(bytes_, 0, ascii);
-      bytes_.erase(0, ascii);
-      begun_ = true;
-      if (!last && bytes_.size() < kCharacterBytesMax) return {};
-      western_ = false;
-      charset_ = western_or_utf8(bytes_);
-      if (Result<void> opened = open(); !opened) return opened;
+      const Result<std::string_view> opened = open_for(bytes_, charset_, converter_);
+      if (!opened) return opened.error();
+      charset_ = std::string(*opened);
+      chosen_ = true;
     }
     const size_t begin = out.size();
     std::string_view rest = bytes_;
@@ -228,13 +240,11 @@ class TextDecoder::State {
       out.erase(begin, kByteOrderMark.size());
     bytes_.erase(0, bytes_.size() - rest.size());
     if (bytes_.size() < (last ? 1 : kCharacterBytesMax)) return {};
-    return Error(ErrorKind::data, "the text is not " + charset_, kHint);
+    return not_in(charset_);
   }
 
  private:
   static constexpr size_t kCharacterBytesMax = 4;
-  static constexpr const char* kHint =
-      "name its charset in the option `charset` of the source, or in the Content-Type";
 
   // True if the mark or the declaration is complete, or there is none.
   bool has_head() const {
@@ -243,44 +253,26 @@ class TextDecoder::State {
            bytes_.size() >= kDeclarationBytesMax || bytes_.find("?>") != std::string::npos;
   }
 
-  Result<void> choose() {
-    chosen_ = true;
-    if (charset_.empty() && is_western(declared_charset(bytes_))) {
-      western_ = true;
-      return {};
-    }
-    if (charset_.empty() || !marked_charset(bytes_).empty()) charset_ = stated_charset(bytes_);
-    const auto zeros = [&](size_t at) {
-      return bytes_.size() > 3 && !bytes_[at] && !bytes_[at + 2];
-    };
-    if (charset_.empty() && (zeros(0) || zeros(1)))
-      return Error(ErrorKind::data, "the text looks like UTF-16 without a byte order mark", kHint);
-    if (charset_.empty()) charset_ = "UTF-8";
-    if (ascii_lower(charset_) == "utf-16" && zeros(1)) charset_ += "LE";
-    return open();
-  }
-
-  Result<void> open() {
-    if (is_utf8_charset(charset_)) return {};
-    if (!is_known_charset(charset_)) return unknown(charset_);
-    converter_.emplace("UTF-8", with_byte_order(bytes_, charset_));
-    return {};
-  }
-
   std::string charset_;
   std::optional<Converter> converter_;  // none for UTF-8
   std::string bytes_;                   // the beginning of a character
   bool chosen_ = false;
   bool begun_ = false;
-  bool western_ = false;  // declared so, and all bytes so far were ASCII
 };
 
-TextDecoder::TextDecoder(std::string charset)
-    : state_(std::make_unique<State>(std::move(charset))) {}
+TextDecoder::TextDecoder(std::string named) : state_(std::make_unique<State>(std::move(named))) {}
 TextDecoder::~TextDecoder() = default;
 
 Result<void> TextDecoder::add(std::string_view chunk, std::string& out) {
   return state_->add(chunk, out);
+}
+
+Error error_in_line(std::string_view text, size_t offset, const std::string& what,
+                    std::string hint) {
+  size_t line = 1;
+  for (size_t i = 0; i < offset && i < text.size(); ++i)
+    if (text[i] == '\n' || (text[i] == '\r' && !text.substr(i).starts_with("\r\n"))) ++line;
+  return Error(ErrorKind::data, "line " + std::to_string(line) + ": " + what, std::move(hint));
 }
 
 }  // namespace drom

@@ -2,7 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/text_decoder.hpp"
+#include <random>
+
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -37,11 +38,14 @@ TEST(Charset, LeavesOutTheByteOrderMark) {
 TEST(Charset, TakesUtf16WithoutAMarkForBigEndian) {
   EXPECT_EQ(decoded("\0x\0y"sv, "UTF-16"), "xy");
   EXPECT_EQ(decoded("x\0y\0"sv, "UTF-16LE"), "xy");
+  for (const char* const named : {"UTF-16", ""})
+    EXPECT_EQ(decoded("x\0y\0"sv, named),
+              "error: the text looks like UTF-16 without a byte order mark");
 }
 
-TEST(Charset, NamesTheByteThatIsWrong) {
-  EXPECT_EQ(decoded("ab\xFC", "utf-8"), "error: byte 2 of the text is no UTF-8");
-  EXPECT_EQ(decoded("ab\xFC", "Shift_JIS"), "error: byte 2 of the text is no Shift_JIS");
+TEST(Charset, NamesTheLineThatIsWrong) {
+  EXPECT_EQ(decoded("a\r\nb\r\xFC", "utf-8"), "error: line 3: the text is not UTF-8");
+  EXPECT_EQ(decoded("a\n\xFC", "Shift_JIS"), "error: line 2: the text is not Shift_JIS");
 }
 
 TEST(Charset, WritesWhatTheSetHas) {
@@ -58,7 +62,7 @@ TEST(Charset, ConvertsLongTextsWhole) {
 }
 
 TEST(Charset, KnowsNoNameThatIsMoreThanAName) {
-  for (const char* name : {"", "klingon", "latin1//TRANSLIT", "../../x", "a b"}) {
+  for (const char* name : {"klingon", "latin1//TRANSLIT", "../../x", "a b"}) {
     EXPECT_FALSE(is_known_charset(name)) << name;
     EXPECT_TRUE(decoded("x", name).starts_with("error: ")) << name;
   }
@@ -70,7 +74,7 @@ TEST(Charset, OfAStreamIsWhatItStatesWhereverItsChunksEnd) {
   const std::string latin = "<?xml version='1.0' encoding='ISO-8859-1'?><a>";
   const std::string cases[][3] = {{"", polish + "\xA3", polish + "Ł"},
                                   {"", latin + "\xFC\x80</a>", latin + "ü€</a>"},
-                                  {"", latin + "ü</a>", latin + "ü</a>"},
+                                  {"", latin + "ü</a>", latin + "Ã¼</a>"},
                                   {"UTF-8", polish + "Ł", polish + "Ł"},
                                   {"latin1", "\xEF\xBB\xBFü", "ü"}};
   for (const auto& [named, bytes, text] : cases) {
@@ -81,6 +85,53 @@ TEST(Charset, OfAStreamIsWhatItStatesWhereverItsChunksEnd) {
         ASSERT_TRUE(decoder.add(bytes.substr(at, size), out).ok());
       ASSERT_TRUE(decoder.add("", out).ok());
       EXPECT_EQ(out, text);
+    }
+  }
+}
+
+TEST(Charset, OfAnXmlDeclarationFollowsTheBytes) {
+  const auto document = [](const std::string& charset, const char* letter) {
+    return "<?xml version='1.0' encoding='" + charset + "'?><a>" + letter + "</a>";
+  };
+  EXPECT_EQ(decoded(document("ISO-8859-2", "\xA3"), ""), document("UTF-8", "Ł"));
+  EXPECT_EQ(decoded(document("ISO-8859-2", "L"), ""), document("ISO-8859-2", "L"));
+  EXPECT_EQ(encoded(document("UTF-8", "Ł"), "ISO-8859-2"), document("ISO-8859-2", "\xA3"));
+  EXPECT_EQ(encoded(document("ISO-8859-2", "Ł"), "utf-8"), document("utf-8", "Ł"));
+}
+
+// Whole or in chunks, any bytes give the same text or an error, and a text gives the same bytes back.
+TEST(Charset, NeverInventsOrDropsAByte) {
+  std::mt19937 random(117);
+  const std::string pieces[] = {"a",    "line\n", "ü",        "日本",        "😀",
+                                "\xFC", "\x81",   "\xE6\x97", "\xED\xA0\x80"};
+  for (int round = 0; round < 3000; ++round) {
+    std::string bytes = "id";
+    for (size_t count = random() % 30; count > 0; --count)
+      bytes += pieces[random() % (round % 2 == 0 ? 5 : std::size(pieces))];
+    const char* const named = std::array{"", "windows-1250", "ISO-8859-1", "EUC-JP"}[random() % 4];
+    TextDecoder decoder(named);
+    std::string streamed;
+    bool fits = true;
+    for (size_t at = 0, size = 1 + random() % 9; at < bytes.size() && fits; at += size)
+      fits = decoder.add(bytes.substr(at, size), streamed).ok();
+    fits = fits && decoder.add("", streamed).ok();
+    const Result<std::string> whole = decode_text(bytes, named);
+    ASSERT_EQ(whole.ok(), fits) << round;
+    ASSERT_TRUE(fits || round % 2 == 1 || *named != '\0') << round;
+    if (!fits) continue;
+    ASSERT_EQ(*whole, streamed) << round;
+    ASSERT_EQ(encoded(*whole, *named != '\0' ? named : "UTF-8"), bytes) << round;
+  }
+}
+
+TEST(Utf8, AnInvalidByteIsFoundWhereverItStands) {
+  for (const std::string letter : {"a", "я", "日", "😀"}) {
+    std::string text;
+    for (; text.size() < 200; text += letter) {
+      ASSERT_EQ(find_invalid_utf8(text), std::string::npos);
+      for (const char* const bad :
+           {"\x80", "\xC0\xAF", "\xED\xA0\x80", "\xF4\x90\x80\x80", "\xE6\x97"})
+        ASSERT_EQ(find_invalid_utf8(text + bad + text), text.size());
     }
   }
 }

@@ -137,29 +137,6 @@ Error syntax_error(const std::string& what, std::string_view text, size_t offset
   return Error(ErrorKind::data, "not valid JSON: " + what + place, std::move(hint));
 }
 
-// The code unit of the escape \uXXXX at the start of `text`, or 0.
-unsigned escaped_unit(std::string_view text) {
-  unsigned out = 0;
-  if (text.size() < 6 || !text.starts_with("\\u")) return 0;
-  return std::from_chars(&text[2], &text[2] + 4, out, 16).ptr == &text[2] + 4 ? out : 0;
-}
-
-// JavaScript and Java write half a surrogate pair when they cut a text inside an emoji. The result
-// has the same offsets, and is empty if there is no such half.
-std::string without_lone_surrogates(std::string_view text) {
-  std::string out;
-  for (size_t at = 0; (at = text.find('\\', at)) != std::string_view::npos; at += 2) {
-    const unsigned half = escaped_unit(text.substr(at)) & 0xFC00;
-    if (half == 0xD800 && (escaped_unit(text.substr(at + 6)) & 0xFC00) == 0xDC00) {
-      at += 6;
-    } else if (half == 0xD800 || half == 0xDC00) {
-      if (out.empty()) out = text;
-      out.replace(at + 2, 4, "fffd");
-    }
-  }
-  return out;
-}
-
 Result<Value> parse(std::string_view text, const JsonRules& rules) {
   const std::string_view document = without_byte_order_mark(text);
   const size_t mark = text.size() - document.size();
@@ -176,6 +153,9 @@ Result<Value> parse(std::string_view text, const JsonRules& rules) {
   if (ec == json::error::too_deep)
     return syntax_error("nested deeper than " + std::to_string(rules.depth_max) + " levels", text,
                         used);
+  if (ec == json::error::illegal_leading_surrogate || ec == json::error::illegal_trailing_surrogate)
+    return syntax_error("half of a surrogate pair", text, used,
+                        "the sender has cut a text inside a character, such as an emoji");
   if (ec) return syntax_error(ec.message(), text, used);
   if (used != text.size() && !rules.ignores_rest)
     return syntax_error("something follows the value", text, used,
@@ -222,11 +202,7 @@ Result<Value> read_json_thoroughly(std::string_view text, const JsonRules& rules
   constexpr std::string_view kFiller("\0\x1A \t\r\n", 6);
   const size_t end = text.find_last_not_of(kFiller) + 1;
   text = text.substr(0, text.find_first_of(kFiller.substr(0, 2), end));
-  Result<Value> out = parse(text, rules);
-  if (out) return out;
-  const std::string mended = without_lone_surrogates(text);
-  if (!mended.empty()) out = parse(mended, rules);
-  return out;
+  return parse(text, rules);
 }
 
 Result<Value> parse_json(std::string_view text, size_t depth_max) {

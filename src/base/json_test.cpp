@@ -80,11 +80,11 @@ TEST(Json, IgnoresTheEndMarksOfCAndOfOldExports) {
     EXPECT_FALSE(read_json(text).ok());
 }
 
-TEST(Json, ReadsHalfASurrogatePairAsTheReplacementCharacter) {
-  EXPECT_EQ(*read_json(R"("cut \ud83d")"), Value("cut \uFFFD"));
-  EXPECT_EQ(*read_json(R"("\uDE00\ud83d\ud83d\ude00\ud83d\n\\ud83d")"),
-            Value("\uFFFD\uFFFD\U0001F600\uFFFD\n\\ud83d"));
-  EXPECT_NE(read_json(R"(["\ud83d",x])").error().what.find("at byte 10"), std::string::npos);
+TEST(Json, RefusesHalfASurrogatePair) {
+  for (const char* const text :
+       {R"("cut \ud83d")", R"("\uDE00")", R"({"\ud83d\n":1})", R"("\ud83d\ud83d")"})
+    EXPECT_TRUE(read_json(text).error().what.contains("half of a surrogate pair")) << text;
+  EXPECT_EQ(*read_json(R"("\ud83d\ude00\\ud83d")"), Value("\U0001F600\\ud83d"));
 }
 
 TEST(Json, RefusesAResultAboveTheLimit) {

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <cstring>
 
-#include "base/binary_format.hpp"
+#include "base/pdf.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
@@ -113,7 +113,7 @@ std::string_view Value::letters() const {
 bool Value::is_readable() const {
   if (is_text()) return true;
   const Bytes* const bytes = as_bytes();
-  if (!bytes || !bytes->is_received()) return false;
+  if (!bytes || !bytes->is_received() || !bytes->label().value_or("").empty()) return false;
   const std::string_view text = letters();
   return !is_pdf(text) && is_plain_text(text);
 }

@@ -1,6 +1,5 @@
 #include "broker/message.hpp"
 
-#include "base/utf8.hpp"
 #include "model/record_headers.hpp"
 #include "model/typed_body.hpp"
 
@@ -28,11 +27,6 @@ WireForm wire_form(const Message& message) {
     if (&entry.second != given && !entry.second.is_null() && !stays_behind(entry))
       out.headers.push_back(&entry);
   return out;
-}
-
-Value text_or_bytes(std::string data) {
-  if (find_invalid_utf8(data) == std::string::npos) return Value(std::move(data));
-  return Value(Bytes(std::move(data)));
 }
 
 void receive_header(Headers& headers, std::string_view name, Value value) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "drom/model/exchange.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::broker {
 
@@ -19,8 +20,6 @@ struct WireForm {
   std::vector<const Headers::Entry*> headers;
 };
 WireForm wire_form(const Message& message);
-
-Value text_or_bytes(std::string data);
 
 // Sets a received field as a header, unless its name is reserved: senders must not set engine
 // metadata.

@@ -2,7 +2,6 @@
 
 #include <zlib.h>
 
-#include "base/base64.hpp"
 #include "drom/base/json.hpp"
 #include "model/body_text.hpp"
 
@@ -44,30 +43,6 @@ Result<Value> tree_of(const Value& body) {
 Result<Value> unpacked(Result<std::string> bytes) {
   if (!bytes) return bytes.error();
   return Value(Bytes::received(Bytes(std::move(*bytes))));
-}
-
-Result<std::string> read_base64(std::string_view text) {
-  std::string letters;
-  letters.reserve(text.size() + 2);
-  bool padded = false;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i] == '-' ? '+' : text[i] == '_' ? '/' : text[i];
-    const bool is_letter =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '/' && c <= '9') || c == '+';
-    if (is_letter && !padded) {
-      letters += c;
-    } else if (c == '=') {
-      padded = true;
-    } else if (c != '\n' && c != '\r' && c != ' ' && c != '\t') {
-      return Error(ErrorKind::data,
-                   "invalid base64: byte " + std::to_string(i) +
-                       (is_letter ? " follows the padding" : " is not in its alphabet"));
-    }
-  }
-  if (letters.size() % 4 == 1)
-    return Error(ErrorKind::data, "invalid base64: it ends inside a byte");
-  letters.append((4 - letters.size() % 4) % 4, '=');
-  return decode_base64(letters).value_or("");
 }
 
 Result<std::string> compress(std::string_view bytes, Framing framing, int level) {

@@ -1,4 +1,4 @@
-// Base64 and compression of whole bodies. Errors are of kind data. Pure functions; any thread.
+// Compression of whole bodies. Errors are of kind data. Pure functions; any thread.
 #pragma once
 
 #include <string>
@@ -15,9 +15,6 @@ Result<std::string_view> bytes_of(const Value& body, std::string_view format);
 Result<Value> tree_of(const Value& body);
 // Unpacked bytes as a body: they count as text if they look like it.
 Result<Value> unpacked(Result<std::string> bytes);
-
-// Both alphabets, with or without padding and white space.
-Result<std::string> read_base64(std::string_view text);
 
 enum class Framing : uint8_t { gzip, zlib, none };
 Result<std::string> compress(std::string_view bytes, Framing framing, int level);

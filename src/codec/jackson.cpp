@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/utf8.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::codec {
 namespace {
@@ -51,13 +52,6 @@ size_t longest_text(const Value& value) {
   return out;
 }
 
-bool all_finite(const Value& value) {
-  if (const double* real = value.as_real()) return std::isfinite(*real);
-  if (const List* list = value.as_list()) return std::ranges::all_of(*list, all_finite);
-  const Object* const object = value.as_object();
-  return !object || std::ranges::all_of(*object, all_finite, &Object::Entry::second);
-}
-
 }  // namespace
 
 OptionSpec json_size_option() {
@@ -66,9 +60,18 @@ OptionSpec json_size_option() {
   return out;
 }
 
-Result<void> check_finite(const Value& value) {
-  if (all_finite(value)) return {};
-  return Error(ErrorKind::data, "the body holds NaN or an infinity, which JSON cannot express");
+Result<void> check_writable(const Value& value) {
+  if (const double* real = value.as_real(); real && !std::isfinite(*real))
+    return Error(ErrorKind::data, "the body holds NaN or an infinity, which JSON cannot express");
+  if (const List* const list = value.as_list())
+    for (const Value& item : *list)
+      if (!item.is_text())
+        if (Result<void> fine = check_writable(item); !fine) return fine;
+  if (const Object* const object = value.as_object())
+    for (const auto& [name, item] : *object)
+      if (!item.is_text())
+        if (Result<void> fine = check_writable(item); !fine) return fine;
+  return value.is_bytes() ? check_labelled(value) : Result<void>();
 }
 
 void Jackson::add_options(ConfigSpec& spec, const std::string& content_type) {

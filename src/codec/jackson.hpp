@@ -29,8 +29,8 @@ struct Jackson {
 
 // maxResultSize of the JSON formats.
 OptionSpec json_size_option();
-// Fails for NaN and the infinities, which JSON has no words for.
-Result<void> check_finite(const Value& value);
+// Fails for NaN and the infinities, which JSON has no words for, and as check_labelled() does.
+Result<void> check_writable(const Value& value);
 
 // The Java class of such a value, which Jackson takes as the name of the root.
 std::string_view java_name(const Value& value);

@@ -17,14 +17,7 @@ constexpr size_t kLineCharactersMax = 160;
 
 // Route file text is printed to a terminal, so replace control characters and invalid UTF-8.
 std::string printable(std::string_view wild) {
-  std::string text(wild);
-  for (size_t from = 0; from < text.size();) {
-    const size_t invalid = find_invalid_utf8(std::string_view(text).substr(from));
-    if (invalid == std::string_view::npos) break;
-    from += invalid;
-    text[from] = '?';
-  }
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  std::string text = valid_utf8(wild);
   if (text.starts_with(kByteOrderMark)) text.replace(0, kByteOrderMark.size(), "?");
   std::string out;
   for (size_t at = 0; at < text.size();) {

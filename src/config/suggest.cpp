@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/edit_distance.hpp"
 #include "config/option_value.hpp"
 #include "drom/config/location.hpp"
 
@@ -9,21 +10,6 @@ namespace drom {
 namespace {
 
 constexpr size_t kListMax = 8;
-
-// Edit distance: insert, delete, replace, swap of neighbours (optimal string alignment).
-size_t distance(const std::string& a, const std::string& b) {
-  std::vector<std::vector<size_t>> d(a.size() + 1, std::vector<size_t>(b.size() + 1));
-  for (size_t i = 0; i <= a.size(); ++i) d[i][0] = i;
-  for (size_t j = 0; j <= b.size(); ++j) d[0][j] = j;
-  for (size_t i = 1; i <= a.size(); ++i)
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const size_t replace = d[i - 1][j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
-      d[i][j] = std::min({d[i - 1][j] + 1, d[i][j - 1] + 1, replace});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
-        d[i][j] = std::min(d[i][j], d[i - 2][j - 2] + 1);
-    }
-  return d[a.size()][b.size()];
-}
 
 }  // namespace
 
@@ -36,7 +22,7 @@ const std::string* near_candidate(std::string_view wrong,
   const std::string* best = nullptr;
   size_t best_distance = limit + 1;
   for (const std::string& candidate : candidates) {
-    const size_t d = distance(word, folded_name(candidate));
+    const size_t d = edit_distance(word, folded_name(candidate));
     if (d >= best_distance) continue;
     best = &candidate;
     best_distance = d;

@@ -84,8 +84,7 @@ Result<Value> to_tree(const Value& value, Value::Kind kind, std::string_view nam
 
 Result<Value> to_text(const Value& value) {
   if (value.is_text()) return value;
-  if (!value.is_bytes() || find_invalid_utf8(value.letters()) == std::string_view::npos)
-    return Value(value.to_text());
+  if (!needs_decoding(value)) return Value(value.to_text());
   std::string buffer;
   const Result<std::string_view> text = text_to_parse(value, buffer);
   if (text && !text->empty()) return Value(*text);

@@ -7,7 +7,7 @@
 #include "machines/crash_verdict.hpp"
 #include "observe/listening.hpp"
 #include "observe/samples.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 #include "resilience/policies.hpp"
 #include "rt/real_clock.hpp"
 #include "rt/run_all.hpp"

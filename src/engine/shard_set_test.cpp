@@ -11,7 +11,7 @@
 #include "drom/spi/thread_safe.hpp"
 #include "dsl/yaml_reader.hpp"
 #include "observe/samples.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/placement.hpp"
 #include "sql/wait_hub.hpp"

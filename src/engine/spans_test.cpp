@@ -1,7 +1,7 @@
 // The places of routes, and the spans that exchanges make in memory.
 #include "engine/spans_fixture.hpp"
 #include "observe/all_shards.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 #include "spi/trace_context.hpp"
 
 namespace drom {

@@ -6,6 +6,7 @@
 
 #include "base/short_text.hpp"
 #include "expr/compare.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::expr {
 
@@ -79,14 +80,22 @@ class Template final : public Node {
       : parts_(std::move(parts)), written_(std::move(written)) {}
   Result<Operand> evaluate(Frame& frame) const override {
     TextBuilder out;
+    bool is_text = true;
     for (const NodePtr& part : parts_) {
       Result<Operand> value = part->evaluate(frame);
       if (!value) return value;
+      if (needs_decoding(value->get())) [[unlikely]] {
+        if (frame.root.digests || !value->get().as_bytes()->is_received())
+          is_text = false;
+        else if (Result<void> decoded = frame.decode(*value); !decoded)
+          return std::move(decoded.error());
+      }
       if (out.append(value->get()) || (!frame.identifier() && !value->get().is_object())) continue;
       if (Result<void> told = report_odd_part(frame, part, value->get()); !told)
         return std::move(told.error());
     }
-    return Operand(std::move(out).take());
+    if (is_text) return Operand(std::move(out).take());
+    return Operand(Bytes(std::move(out).take().to_text()));
   }
   Reads reads() const override { return reads_of(parts_); }
 

@@ -5,6 +5,7 @@
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "expr/compare.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::expr {
 namespace {
@@ -122,8 +123,13 @@ Result<Value> convert(const Value& value, TypeName type) {
   switch (type) {
     case TypeName::text:
       if (value.is_text()) return value;
-      if (value.is_bytes() && find_invalid_utf8(value.letters()) != std::string_view::npos)
-        return cannot(value, "a text: it is no UTF-8");
+      if (std::string buffer; needs_decoding(value)) {
+        const Result<std::string_view> text = text_to_parse(value, buffer);
+        if (text) return Value(*text);
+        Error out = cannot(value, "a text: " + text.error().what);
+        out.hint = text.error().hint;
+        return out;
+      }
       return Value(value.to_text());
     case TypeName::integer:
       if (const WallTime* time = value.as_time())

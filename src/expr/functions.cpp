@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "expr/compare.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::expr {
 namespace {
@@ -57,6 +58,12 @@ constexpr std::string_view kOtherNames[] = {"body",
                                             "load",
                                             "convertTo"};
 
+Result<Operand> decoded(Result<Operand> value, const Frame& frame) {
+  if (value && needs_decoding(value->get()))
+    if (Result<void> done = frame.decode(*value); !done) return std::move(done.error());
+  return value;
+}
+
 Result<std::string> as_text(Result<Operand> value) {
   if (!value) return std::move(value.error());
   std::string buffer;
@@ -75,10 +82,12 @@ Result<std::string> Call::text(size_t i) const {
   if (found && found->get().is_null() && frame_.identifier())
     return frame_.despite(missing_part("an argument of a function", frame_.identifier()),
                           std::string());
-  return as_text(std::move(found));
+  return as_text(decoded(std::move(found), frame_));
 }
 
-Result<std::string> Call::text_or_body(size_t i) const { return as_text(value_or_body(i)); }
+Result<std::string> Call::text_or_body(size_t i) const { return as_text(letters_or_body(i)); }
+
+Result<Operand> Call::letters_or_body(size_t i) const { return decoded(value_or_body(i), frame_); }
 
 Result<int64_t> Call::integer(size_t i) const {
   const Result<Operand> found = value(i);

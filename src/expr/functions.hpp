@@ -23,6 +23,8 @@ class Call {
   Result<Operand> value(size_t i) const { return nodes_[i]->evaluate(frame_); }
   // Argument `i`, or the body when there are fewer.
   Result<Operand> value_or_body(size_t i) const;
+  // The same for a function that reads it as a text.
+  Result<Operand> letters_or_body(size_t i) const;
   Result<std::string> text(size_t i) const;
   Result<std::string> text_or_body(size_t i) const;
   Result<int64_t> integer(size_t i) const;

@@ -76,6 +76,7 @@ Result<Operand> digest(const Call& c, const std::string& data, const std::string
 
 // hash(value[, algorithm[, encoding]])
 Result<Operand> hash(const Call& c) {
+  c.frame().root.digests = true;
   Result<Operand> value = c.value(0);
   if (!value || value->get().is_null()) return value;
   return digest(c, bytes_of(value->get()), "");
@@ -84,6 +85,7 @@ Result<Operand> hash(const Call& c) {
 // hmac(value, key[, algorithm[, encoding]]). Null is signed as empty: a null signature would let a
 // request without a body pass with the bare prefix "sha256=".
 Result<Operand> hmac(const Call& c) {
+  c.frame().root.digests = true;
   const Result<Operand> value = c.value(0), key = c.value(1);
   if (!value || !key) return value ? key : value;
   const std::string secret = bytes_of(key->get());
@@ -108,6 +110,7 @@ Result<Operand> secure_equals(const Call& c) {
 }
 
 Result<Operand> base64_encode(const Call& c) {
+  c.frame().root.digests = true;
   Result<Operand> value = c.value_or_body(0);
   if (!value || value->get().is_null()) return value;
   return encoded(bytes_of(value->get()), "base64");
@@ -116,12 +119,8 @@ Result<Operand> base64_encode(const Call& c) {
 Result<Operand> base64_decode(const Call& c) {
   Result<Operand> value = c.value_or_body(0);
   if (!value || value->get().is_null()) return value;
-  std::string text = value->get().to_text();
-  std::erase_if(text, is_space);
-  for (char& letter : text) letter = letter == '-' ? '+' : letter == '_' ? '/' : letter;
-  text.append((4 - text.size() % 4) % 4, '=');
-  std::optional<std::string> bytes = decode_base64(text);
-  if (!bytes) return data_error("the argument of base64Decode() is not Base64");
+  Result<std::string> bytes = read_base64(value->get().to_text());
+  if (!bytes) return data_error("the argument of base64Decode() is not Base64", bytes.error().what);
   return Operand(Bytes::received(Bytes(std::move(*bytes))));
 }
 

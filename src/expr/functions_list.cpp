@@ -108,7 +108,7 @@ List parts_of(std::string_view text, std::string_view separator) {
 // split([separator]) or split(value, separator). The separator is plain text; the method
 // `.split()` takes a pattern.
 Result<Operand> split(const Call& c) {
-  Result<Operand> value = c.size() > 1 ? c.value(0) : c.value_or_body(1);
+  Result<Operand> value = c.letters_or_body(c.size() > 1 ? 0 : 1);
   if (!value || value->get().is_null()) return value;
   const Result<std::string> separator =
       c.size() > 0 ? c.text(c.size() - 1) : Result<std::string>(std::string(","));

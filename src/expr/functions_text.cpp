@@ -6,6 +6,7 @@
 #include "expr/pretty_xml.hpp"
 #include "expr/text_case.hpp"
 #include "expr/text_tools.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::expr {
 namespace {
@@ -13,7 +14,7 @@ namespace {
 // A function from text to text, applied to an argument or the body; null stays null.
 template <class F>
 Result<Operand> map_text(const Call& call, size_t argument, F map) {
-  Result<Operand> value = call.value_or_body(argument);
+  Result<Operand> value = call.letters_or_body(argument);
   if (!value || value->get().is_null()) return value;
   std::string buffer;
   return Operand(Value(map(text_of(value->get(), buffer))));
@@ -88,29 +89,36 @@ std::string pretty_text(std::string_view text) {
 }
 Result<Operand> pretty(const Call& c) { return map_text(c, 0, pretty_text); }
 
+Result<Operand> json_argument(const Call& c) {
+  Result<Operand> value = c.value_or_body(0);
+  if (Result<void> fine = value ? check_labelled(value->get()) : Result<void>(); !fine)
+    return std::move(fine.error());
+  return value;
+}
+
 // As in Camel, null stays null and a text is taken to be JSON already.
 Result<Operand> json_text(const Call& c) {
-  Result<Operand> value = c.value_or_body(0);
+  Result<Operand> value = json_argument(c);
   if (!value || value->get().is_null() || value->get().is_text()) return value;
   return Operand(Value(to_json(value->get())));
 }
 
 // As received text, which a JSON column takes without a doubt.
 Result<Operand> exact_json_text(const Call& c) {
-  const Result<Operand> value = c.value_or_body(0);
+  const Result<Operand> value = json_argument(c);
   if (!value) return value;
   return Operand(Value(Bytes::received(Bytes(to_json(value->get())))));
 }
 
 Result<Operand> pretty_json_text(const Call& c) {
-  Result<Operand> value = c.value_or_body(0);
+  Result<Operand> value = json_argument(c);
   if (!value || value->get().is_null() || value->get().is_text()) return value;
   return Operand(Value(to_json_pretty(value->get())));
 }
 
 // Quotes what JSON writes as a string. Unlike Camel, it escapes quotes inside the text.
 Result<Operand> safe_quote(const Call& c) {
-  Result<Operand> value = c.value_or_body(0);
+  Result<Operand> value = c.letters_or_body(0);
   if (!value || value->get().is_null() || value->get().is_number() || value->get().is_bool())
     return value;
   const std::string text = value->get().to_text();
@@ -134,7 +142,7 @@ Result<Operand> replace(const Call& c) {
   if (!from) return from.error();
   const Result<std::string> to = c.text(1);
   if (!to) return to.error();
-  Result<Operand> value = c.value_or_body(2);
+  Result<Operand> value = c.letters_or_body(2);
   if (!value || value->get().is_null()) return value;
   std::string buffer;
   Result<Value> out =

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text.hpp"
 #include "expr/node.hpp"
 
 namespace drom::expr {
@@ -18,6 +19,12 @@ struct Method {
   Result<Value> (*call)(const Value& self, std::span<const Value> arguments);
   // A common name of a field: `.count` of an object without that field is null, not this method.
   bool like_a_field = false;
+
+  // It gives the right result also for bytes that are no text.
+  bool takes_bytes() const {
+    return is_among(name, {"length", "size", "count", "isEmpty", "getBytes", "toBytes", "equals",
+                           "startsWith", "class", "getClass"});
+  }
 };
 
 // Null when there is no method of that name.

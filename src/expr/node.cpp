@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "model/body_text.hpp"
+
 namespace drom::expr {
 
 size_t weight_of(const Value& value) {
@@ -39,6 +41,14 @@ Error over_budget() {
   return data_error(
       "the expression needs too many steps or too much memory for this message",
       "avoid a loop inside a loop, split the message first, or raise the factor drom.expressionBudget");
+}
+
+Result<void> Frame::decode(Operand& bytes) const {
+  std::string buffer;
+  const Result<std::string_view> text = text_to_parse(bytes.get(), buffer);
+  if (!text && !(root.expression && root.expression->written_as.is_shown)) return text.error();
+  bytes = Value(text ? std::string(*text) : valid_utf8(bytes->raw()));
+  return {};
 }
 
 }  // namespace drom::expr

@@ -73,6 +73,9 @@ struct Frame {
     }
     return result;
   }
+  // Replaces bytes that need decoding by their text. Those that have none are an error, unless the
+  // result is only shown.
+  [[gnu::cold]] Result<void> decode(Operand& bytes) const;
   // "the key", if the expression computes one; else null.
   const char* identifier() const {
     return root.expression ? root.expression->written_as.identifier : nullptr;
@@ -85,6 +88,7 @@ struct Frame {
   std::optional<Value> parsed_body;
   Frame& root;  // holds the following for the whole evaluation
   size_t spent = 0;
+  bool digests = false;        // a digest takes texts that are joined with any bytes
   Changes* changes = nullptr;  // null outside of a script
   const Expression* expression = nullptr;
 };

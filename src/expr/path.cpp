@@ -6,6 +6,7 @@
 #include "base/text.hpp"
 #include "expr/methods.hpp"
 #include "model/attachment.hpp"
+#include "model/body_text.hpp"
 #include "model/element_tree.hpp"
 #include "model/parsed_body.hpp"
 
@@ -174,6 +175,8 @@ class Follower {
       if (!argument) return argument;
       arguments.push_back(std::move(*argument).take());
     }
+    if (value_->is_bytes() && !method.takes_bytes() && needs_decoding(value_.get()))
+      if (Result<void> done = frame_.decode(value_); !done) return std::move(done.error());
     Result<Value> out = method.call(value_.get(), arguments);
     if (!out) return std::move(out.error());
     if (!frame_.spend(weight_of(*out))) return over_budget();

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "base/charset.hpp"
 #include "base/utf8.hpp"
 #include "expr/regex_search.hpp"
 #include "expr/regex_syntax.hpp"
@@ -25,18 +26,10 @@ constexpr uint32_t kNestingMax = 200;
 // short text, and in proportion to a long one.
 size_t work_for(std::string_view text) { return 8'000'000 + 16 * text.size(); }
 
-// The text as valid UTF-8; `buffer` holds it when bytes had to be replaced.
-std::string_view characters(std::string_view text, std::string& buffer) {
-  size_t bad = find_invalid_utf8(text);
-  if (bad == std::string_view::npos) return text;
-  while (bad != std::string_view::npos) {
-    buffer += text.substr(0, bad);
-    append_utf8(buffer, 0xFFFD);
-    text.remove_prefix(bad + 1);
-    bad = find_invalid_utf8(text);
-  }
-  buffer += text;
-  return buffer;
+Result<void> check_characters(std::string_view text) {
+  const size_t bad = find_invalid_utf8(text);
+  if (bad == std::string_view::npos) return {};
+  return error_in_line(text, bad, "the text is not UTF-8", kCharsetHint);
 }
 
 Error no_group(std::string_view name) {
@@ -101,44 +94,40 @@ Result<Regex> Regex::compile(std::string_view pattern) {
 }
 
 Result<bool> Regex::matches_all(std::string_view text) const {
-  std::string buffer;
-  const std::string_view clean = characters(text, buffer);
-  return RegexSearch(impl_->code, clean, work_for(clean)).next(PCRE2_ANCHORED | PCRE2_ENDANCHORED);
+  if (Result<void> fine = check_characters(text); !fine) return std::move(fine.error());
+  return RegexSearch(impl_->code, text, work_for(text)).next(PCRE2_ANCHORED | PCRE2_ENDANCHORED);
 }
 
 Result<bool> Regex::found_in(std::string_view text) const {
-  std::string buffer;
-  const std::string_view clean = characters(text, buffer);
-  return RegexSearch(impl_->code, clean, work_for(clean)).next();
+  if (Result<void> fine = check_characters(text); !fine) return std::move(fine.error());
+  return RegexSearch(impl_->code, text, work_for(text)).next();
 }
 
 Result<std::string> Regex::replace(std::string_view text, std::string_view with,
                                    bool only_first) const {
-  std::string buffer;
-  const std::string_view clean = characters(text, buffer);
-  RegexSearch search(impl_->code, clean, work_for(clean));
+  if (Result<void> fine = check_characters(text); !fine) return std::move(fine.error());
+  RegexSearch search(impl_->code, text, work_for(text));
   std::string out;
   size_t rest = 0;
   Result<bool> found = search.next();
   while (found && *found) {
     const Result<std::string> replaced = filled(with, search, impl_->code);
     if (!replaced) return replaced;
-    out.append(clean, rest, search.begin() - rest);
+    out.append(text, rest, search.begin() - rest);
     out += *replaced;
     rest = search.end();
-    if (Result<void> fits = check_growth(clean.size(), out.size()); !fits) return fits.error();
+    if (Result<void> fits = check_growth(text.size(), out.size()); !fits) return fits.error();
     if (only_first) break;
     found = search.next();
   }
   if (!found) return std::move(found.error());
-  out.append(clean, rest);
+  out.append(text, rest);
   return out;
 }
 
 Result<std::vector<std::string>> Regex::split(std::string_view text, int64_t limit) const {
-  std::string buffer;
-  const std::string_view clean = characters(text, buffer);
-  RegexSearch search(impl_->code, clean, work_for(clean));
+  if (Result<void> fine = check_characters(text); !fine) return std::move(fine.error());
+  RegexSearch search(impl_->code, text, work_for(text));
   std::vector<std::string> out;
   size_t rest = 0;
   Result<bool> found = false;
@@ -148,11 +137,11 @@ Result<std::vector<std::string>> Regex::split(std::string_view text, int64_t lim
     if (!*found) break;
     // An empty match at the beginning cuts nothing off.
     if (search.end() == 0) continue;
-    out.emplace_back(clean.substr(rest, search.begin() - rest));
+    out.emplace_back(text.substr(rest, search.begin() - rest));
     rest = search.end();
   }
   const bool cut = !out.empty();
-  out.emplace_back(clean.substr(rest));
+  out.emplace_back(text.substr(rest));
   while (limit == 0 && cut && !out.empty() && out.back().empty()) out.pop_back();
   return out;
 }

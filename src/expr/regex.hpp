@@ -1,6 +1,6 @@
 // Java regular expressions, implemented with PCRE2 and safe against hostile input. The size of
 // a pattern is bounded, and excessive backtracking returns a data error instead of blocking the event
-// loop. Invalid UTF-8 counts as U+FFFD, as in Java. Immutable once compiled; any thread.
+// loop. So does a text that is not UTF-8. Immutable once compiled; any thread.
 #pragma once
 
 #include <memory>

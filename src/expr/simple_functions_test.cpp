@@ -210,40 +210,23 @@ TEST_F(Functions, DatesWithPatternsAndOffsets) {
   EXPECT_EQ(json("${date:header.ms:yyyy}").substr(0, 7), "failed:");
 }
 
-// A TZif file of version 2 with one change and a rule, as in the zone database for Paris.
-std::string paris() {
-  const auto number = [](uint64_t value, int bytes) {
-    std::string out;
-    for (int i = bytes - 1; i >= 0; --i) out += static_cast<char>(value >> (8 * i));
-    return out;
-  };
-  const std::string start = std::string("TZif2") + std::string(15, '\0');
-  std::string out = start + number(0, 4) + number(0, 4) + number(0, 4) + number(0, 4) +
-                    number(1, 4) + number(1, 4) + std::string(7, '\0');
-  out += start + number(0, 4) + number(0, 4) + number(0, 4) + number(1, 4) + number(2, 4) +
-         number(8, 4);
-  out += number(1'000'000'000, 8) + number(1, 1);
-  out += number(0, 4) + number(0, 1) + number(0, 1) + number(3600, 4) + number(0, 1) + number(4, 1);
-  out += std::string("UTC\0CET\0", 8);
-  return out + "\nCET-1CEST,M3.5.0,M10.5.0/3\n";
-}
-
 TEST_F(Functions, TimeZonesFollowTheirRules) {
-  const auto zone = expr::TimeZone::from_tzif(paris());
+  const auto zone = expr::TimeZone::named("Europe/Paris");
   ASSERT_TRUE(zone.ok());
   const auto offset = [&](std::string_view time) {
     return (*zone)->at(*parse_iso8601(time)).seconds;
   };
-  EXPECT_EQ(offset("1999-07-01T00:00:00Z"), 0);
+  EXPECT_EQ(offset("1975-07-01T00:00:00Z"), 3600);
   EXPECT_EQ(offset("2024-01-15T00:00:00Z"), 3600);
   EXPECT_EQ(offset("2024-03-31T00:59:59Z"), 3600);
   EXPECT_EQ(offset("2024-03-31T01:00:00Z"), 7200);
   EXPECT_EQ(offset("2024-10-27T00:59:59Z"), 7200);
   EXPECT_EQ(offset("2024-10-27T01:00:00Z"), 3600);
   EXPECT_EQ((*zone)->at(*parse_iso8601("2090-07-01")).name, "CEST");
-  const std::string whole = paris();
-  for (size_t size = 0; size < whole.size() - 30; ++size)
-    EXPECT_FALSE(expr::TimeZone::from_tzif(std::string_view(whole).substr(0, size)).ok()) << size;
+  EXPECT_EQ(offset("9999-03-28T00:59:59Z"), 3600);
+  EXPECT_EQ(offset("9999-03-28T01:00:00Z"), 7200);
+  for (const char* const name : {"+19:00", "+1:60", "GMT+", "+1:2:3:4", "+-1", "+01:"})
+    EXPECT_FALSE(expr::TimeZone::named(name).ok()) << name;
   EXPECT_FALSE(expr::TimeZone::named("../../etc/passwd").ok());
   EXPECT_FALSE(expr::TimeZone::named("/etc/passwd").ok());
   EXPECT_FALSE(expr::TimeZone::named("Mars/Olympus").ok());

@@ -60,7 +60,8 @@ Claimed with_content(Claimed out, std::string bytes, const std::string& charset)
   if (!out.content.error) return out;
   out.error = std::move(out.content.error);
   out.error->what = "'" + out.at.name + "': " + out.error->what;
-  out.error->hint = "name the right charset, or leave it out to take the bytes as they are";
+  out.error->hint =
+      "name the right one in the option `charset`, or leave it out to only copy the bytes";
   return out;
 }
 
@@ -83,8 +84,7 @@ bool wants_copy(const ClaimJob& job) {
   return job.copies && (job.copies->always || job.habits->downloaded != Habits::Downloaded::stays);
 }
 
-Claimed with_stream(Claimed out, std::shared_ptr<Input> opened, const ClaimJob& job) {
-  if (job.charset.empty()) out.content.guessed = guess_charset(*opened, job.guess_bytes_max);
+Claimed with_stream(Claimed out, std::shared_ptr<Input> opened) {
   out.version.info = opened->info();
   out.opened = std::move(opened);
   out.state = Claimed::State::ready;
@@ -127,7 +127,7 @@ Result<Claimed> read_claimed(Claimed out, const ClaimJob& job) {
     if (Result<std::shared_ptr<Input>> opened = file.directory->open(file.name)) {
       if (wants_copy(job) && std::cmp_less_equal(out.info.size, job.copies->stream_bytes_max))
         *opened = out.copy = std::make_shared<LocalCopy>(*opened, job.copies->folder);
-      return with_stream(std::move(out), std::move(*opened), job);
+      return with_stream(std::move(out), std::move(*opened));
     }
   }
   const bool renamed = job.move_first || job.lock == ReadLock::rename;
@@ -176,7 +176,7 @@ Claimed read_saved(const ClaimJob& job) {
       job.saved->unlock();
       return failure(block.error(), nullptr);
     }
-    if (is_streamed(out.info, job)) return with_stream(std::move(out), job.saved, job);
+    if (is_streamed(out.info, job)) return with_stream(std::move(out), job.saved);
     if (block->empty()) return with_content(std::move(out), std::move(bytes), job.charset);
     bytes += *block;
   }

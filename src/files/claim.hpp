@@ -50,10 +50,9 @@ struct ClaimJob {
   ReadLock lock = ReadLock::marker_file;
   bool marks = true;  // it holds NAME.camelLock
   size_t body_max = 0;
-  std::string charset;                    // "": see read_body
-  bool streams = false;                   // a large file is opened, not read
-  uint64_t guess_bytes_max = UINT64_MAX;  // how much of it is searched for its charset
-  int64_t young_from_ms = INT64_MAX;      // see Version
+  std::string charset;                // "": see read_body
+  bool streams = false;               // a large file is opened, not read
+  int64_t young_from_ms = INT64_MAX;  // see Version
   // A file that is open for writing is left alone if it was touched at this time or later.
   std::optional<uint64_t> written_from_ns;
   std::optional<CopyRules> copies;   // set for a server

@@ -355,8 +355,7 @@ Exchange FileConsumer::deliver(InFlight file, Claimed claimed) {
   exchange.message.body = std::move(claimed.content.body);
   if (claimed.opened)
     exchange.message.stream =
-        stream_file(std::move(claimed.opened), s_.files,
-                    {file.own->path, o_.charset, claimed.content.guessed, o_.body_max});
+        stream_file(std::move(claimed.opened), s_.files, {file.own->path, o_.charset, o_.body_max});
   exchange.properties.set("CamelBatchIndex", Value(taken_++));
   exchange.properties.set("CamelBatchSize", Value(found_));
   exchange.properties.set("CamelBatchComplete", Value(false));

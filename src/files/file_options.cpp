@@ -14,15 +14,13 @@ Error config_error(std::string what, std::string hint = {}) {
   return Error(ErrorKind::config, std::move(what), std::move(hint));
 }
 
-Result<void> read_regex(const Config& config, const char* name, std::optional<std::regex>& out) {
+Result<void> read_regex(const Config& config, const char* name, std::optional<expr::Regex>& out) {
   if (!config.has(name)) return {};
-  try {
-    out.emplace(config.text(name),
-                std::regex::ECMAScript | std::regex::icase | std::regex::optimize);
-  } catch (const std::regex_error& e) {
-    return config_error(std::string(name) + " '" + config.text(name) +
-                        "' is no regular expression: " + e.what());
-  }
+  Result<expr::Regex> regex = expr::Regex::compile("(?iu)" + config.text(name));
+  if (!regex)
+    return config_error(std::string(name) + " '" + config.text(name) + "' is no regular expression",
+                        regex.error().hint.empty() ? regex.error().what : regex.error().hint);
+  out = std::move(*regex);
   return {};
 }
 

@@ -49,8 +49,8 @@ void add_common(std::vector<OptionSpec>& out) {
       "charset",
       "Character set of the files: utf-8, iso-8859-1, windows-1252, utf-16le and others. "
       "Consumer: the body is the text; a file that is not in this set fails. A byte order "
-      "mark overrides it. With neither, an XML declaration decides, and texts without any UTF-8 "
-      "letter are read as windows-1252; binary files stay bytes. Producer: texts are written in "
+      "mark overrides it. With neither, an XML declaration decides, or else UTF-8 applies; binary "
+      "files stay bytes. Producer: texts are written in "
       "it, by default as their XML declaration says, or in UTF-8. A file that is passed on "
       "unchanged, to a producer without charset, keeps its bytes.",
       "iso-8859-1"));

@@ -12,13 +12,11 @@ namespace drom::file {
 
 struct ReadText {
   Value body;
-  std::string guessed;         // the detected charset, if none was specified
   std::optional<Error> error;  // invalid in the specified charset; the body has the raw bytes
 };
 
-// Decodes by the byte order mark, else from `charset`, else by the XML declaration. Other Western
-// text is guessed. Anything else stays bytes, also UTF-8 with a stray byte: it can still be copied.
-// A known binary format stays bytes in spite of `charset`.
+// The file is a text in text_charset(), unless it is_binary_data(). Without `charset`, one that does
+// not fit can still be copied, and fails where its text is needed.
 ReadText read_body(std::string bytes, const std::string& charset);
 
 // Encodes text in `charset` ("": as its XML declaration says, or UTF-8). Binary bodies are

@@ -12,8 +12,6 @@ constexpr milliseconds kYoungAge{5000};  // leaves room for a server's clock tha
 constexpr milliseconds kUnhurriedDelay{500};
 // A program can keep a finished file open, so `delete` waits only this long after a write.
 constexpr std::chrono::minutes kWriterPauseMax{1};
-// How much of a server's file is downloaded a second time, to find its charset.
-constexpr uint64_t kRemoteGuessBytes = uint64_t{1} << 20;
 
 CopyRules plan_copies(const ConsumerOptions& options) {
   const bool named = !options.local_folder.empty();
@@ -80,7 +78,6 @@ ClaimJob plan_claim(const ConsumerOptions& options, const InFlight& file,
     job.written_from_ns = nanoseconds((now - kWriterPauseMax).time_since_epoch()).count();
   if (options.server.empty()) return job;
   job.copies = plan_copies(options);
-  job.guess_bytes_max = job.streams ? kRemoteGuessBytes : 0;
   // A target takes a stream as bytes, so text in a named charset is loaded and decoded first.
   job.streams = job.streams || options.charset.empty();
   job.young_from_ms = young_from_ms(now);
@@ -94,9 +91,6 @@ ClaimJob plan_claim(const ConsumerOptions& options, const InFlight& file,
 
 std::vector<std::string> ClaimRemarks::on(const std::string& name, const Claimed& claimed) {
   std::vector<std::string> out;
-  if (!claimed.content.guessed.empty() && !std::exchange(told_charset_, true))
-    out.push_back("'" + name + "' is no UTF-8; it is read as " + claimed.content.guessed +
-                  ", and so are others; the option charset names the right one");
   if (claimed.unsaved && !std::exchange(told_unsaved_, true))
     out.push_back("'" + name + "' is not saved before its route runs, so a kill can lose it: " +
                   claimed.unsaved->what + " (set localWorkDirectory)");

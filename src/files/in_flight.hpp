@@ -45,7 +45,7 @@ class ClaimRemarks {
 
  private:
   const ConsumerOptions& o_;
-  bool told_charset_ = false, told_time_ = false, told_unsaved_ = false;
+  bool told_time_ = false, told_unsaved_ = false;
 };
 
 struct Ending {

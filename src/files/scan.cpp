@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "base/utf8.hpp"
 #include "drom/model/headers.hpp"
 
 namespace drom::file {
@@ -116,10 +117,15 @@ bool is_our_own(std::string_view base) {
 
 bool Filter::accepts(std::string_view name) const {
   const std::string base(base_of(name));
-  if (exclude && std::regex_match(base, *exclude)) return false;
+  // A name need not be UTF-8. Each other byte of it matches what any character matches.
+  const auto matches = [&](const expr::Regex& pattern) {
+    const Result<bool> found = pattern.matches_all(valid_utf8(base));
+    return found && *found;
+  };
+  if (exclude && matches(*exclude)) return false;
   if (!excluded_extensions.empty() && has_extension(base, excluded_extensions)) return false;
   if (any_ant(ant_exclude, name, ant_case_sensitive)) return false;
-  if (include && !std::regex_match(base, *include)) return false;
+  if (include && !matches(*include)) return false;
   if (!extensions.empty() && !has_extension(base, extensions)) return false;
   return ant_include.empty() || any_ant(ant_include, name, ant_case_sensitive);
 }

@@ -2,10 +2,10 @@
 // Lane.
 #pragma once
 
-#include <regex>
 #include <string>
 #include <vector>
 
+#include "expr/regex.hpp"
 #include "files/folder.hpp"
 #include "rt/files/file_name.hpp"
 
@@ -17,8 +17,8 @@ inline constexpr std::string_view kProbeSuffix = ".camelExclusiveReadLock";
 bool is_our_own(std::string_view base);
 
 struct Filter {
-  std::optional<std::regex> include;  // the whole file name without folders
-  std::optional<std::regex> exclude;
+  std::optional<expr::Regex> include;  // the whole file name without folders
+  std::optional<expr::Regex> exclude;
   std::vector<std::string> ant_include;  // the name with folders
   std::vector<std::string> ant_exclude;
   bool ant_case_sensitive = true;

@@ -1,18 +1,10 @@
 #include "files/streamed_file.hpp"
 
-#include <numeric>
-
-#include "base/binary_format.hpp"
-#include "base/stated_charset.hpp"
-#include "base/utf8.hpp"
 #include "files/file_text.hpp"
 #include "rt/loadable_stream.hpp"
 
 namespace drom::file {
 namespace {
-
-constexpr size_t kBlockBytes = 64 * 1024;
-constexpr size_t kTailBytesMax = 3;  // of a UTF-8 character
 
 class StreamedFile final : public LoadableStream {
  public:
@@ -20,9 +12,7 @@ class StreamedFile final : public LoadableStream {
       : files_(std::move(files)), file_(std::move(file)), rules_(std::move(rules)) {}
 
   std::optional<uint64_t> size() const override { return file_->info().size; }
-  std::string charset() const override {
-    return rules_.charset.empty() ? rules_.guessed : rules_.charset;
-  }
+  std::string charset() const override { return rules_.charset; }
   bool rewind() override {
     offset_ = 0;
     ++rounds_;
@@ -71,30 +61,6 @@ class StreamedFile final : public LoadableStream {
 };
 
 }  // namespace
-
-std::string guess_charset(Input& file, uint64_t bytes_max) {
-  std::string guessed, ahead;
-  const uint64_t end = std::min(bytes_max, static_cast<uint64_t>(file.info().size));
-  for (uint64_t at = 0; at < end; at += kBlockBytes) {
-    ahead.erase(0, kBlockBytes);
-    while (ahead.size() < kBlockBytes + kTailBytesMax) {
-      const Result<std::string> more = file.read(at + ahead.size());
-      if (!more || more->empty()) break;  // reading the stream reports an error
-      ahead += *more;
-    }
-    if (ahead.empty()) break;
-    const std::string_view bytes = std::string_view(ahead).substr(0, kBlockBytes + kTailBytesMax);
-    const std::string_view block = bytes.substr(0, kBlockBytes);
-    if (at == 0 && (is_binary_format(block) || !stated_charset(block).empty())) return {};
-    if ((std::accumulate(block.begin(), block.end(), '\0', std::bit_or<char>()) & 0x80) == 0)
-      continue;
-    if (has_utf8_letters(bytes)) return {};
-    if (!guessed.empty() || find_invalid_utf8(bytes) >= block.size()) continue;
-    guessed = read_body(std::string(block), "").guessed;
-    if (guessed.empty()) break;
-  }
-  return guessed;
-}
 
 std::shared_ptr<BodyStream> stream_file(std::shared_ptr<Input> file,
                                         std::shared_ptr<FileSystem> files, StreamRules rules) {

@@ -68,7 +68,7 @@ Result<std::vector<std::string>> signing_keys(std::string_view secrets, SecretFo
     const bool marked = one.starts_with(kKeyPrefix);
     std::optional<std::string> key;
     if (marked || format != SecretFormat::raw)
-      key = decode_base64(one.substr(marked ? kKeyPrefix.size() : 0));
+      key = decode_base64_key(one.substr(marked ? kKeyPrefix.size() : 0));
     const bool both = key && !marked && format == SecretFormat::either;
     if (!key && !marked) key = one;
     if (!key)

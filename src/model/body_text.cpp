@@ -1,48 +1,34 @@
 #include "model/body_text.hpp"
 
-#include "base/charset.hpp"
-#include "base/stated_charset.hpp"
-#include "base/utf8.hpp"
-
 namespace drom {
-namespace {
-
-constexpr const char* kCharsetHint =
-    "name its charset, such as windows-1252 or UTF-16LE: in the option `charset` of the source or "
-    "of convertBodyTo, or in the Content-Type";
-
-// ASCII letters in UTF-16 have a zero in every second byte.
-bool looks_like_utf16(std::string_view bytes) {
-  return bytes.size() >= 4 && ((!bytes[0] && !bytes[2]) || (!bytes[1] && !bytes[3]));
-}
-
-}  // namespace
 
 Result<std::string_view> text_to_parse(const Value& value, std::string& buffer) {
-  if (!value.is_text() && !value.is_bytes()) return std::string_view(buffer = value.to_text());
-  const std::string_view text = without_byte_order_mark(value.letters());
-  // The declaration of a text that is decoded already no longer applies.
-  const bool is_raw = value.is_bytes() && !value.as_bytes()->encoded();
-  const std::string_view charset = is_raw ? stated_charset(value.raw()) : marked_charset(text);
-  if (!charset.empty() && !is_utf8_charset(charset)) {
-    Result<std::string> decoded = decode_text(text, charset);
-    if (!decoded) return Error(ErrorKind::data, decoded.error().what, kCharsetHint);
-    return std::string_view(buffer = std::move(*decoded));
-  }
-  if (value.is_bytes() && looks_like_utf16(text))
-    return error_in_line(text, 0, "the text looks like UTF-16 without a byte order mark",
-                         kCharsetHint);
-  const size_t bad = find_invalid_utf8(text);
-  if (bad == std::string_view::npos) return text;
-  return error_in_line(text, bad, "the text is not UTF-8", kCharsetHint);
+  if (value.is_text()) return decode_text(value.raw(), "UTF-8", buffer);
+  const Bytes* const bytes = value.as_bytes();
+  if (!bytes) return std::string_view(buffer = value.to_text());
+  if (bytes->encoded()) return value.letters();
+  return decode_text(bytes->view(), bytes->label().value_or(""), buffer);
 }
 
-Error error_in_line(std::string_view text, size_t offset, const std::string& what,
-                    std::string hint) {
-  size_t line = 1;
-  for (size_t i = 0; i < offset && i < text.size(); ++i)
-    if (text[i] == '\n' || (text[i] == '\r' && !text.substr(i).starts_with("\r\n"))) ++line;
-  return Error(ErrorKind::data, "line " + std::to_string(line) + ": " + what, std::move(hint));
+Result<void> check_labelled(const Value& value) {
+  if (!value.is_bytes() || !value.as_bytes()->label() || !needs_decoding(value)) return {};
+  std::string buffer;
+  Result<std::string_view> text = text_to_parse(value, buffer);
+  if (text) return {};
+  text.error().hint += "; if it is no text, write ${base64Encode(...)}";
+  return std::move(text.error());
+}
+
+Bytes received_text(Bytes bytes, std::string_view charset, std::string_view label) {
+  // Unless the label overrules an XML declaration, readers come to UTF-8 by themselves.
+  if (is_utf8_charset(charset) && is_utf8_charset(text_charset(bytes.view(), "")))
+    return Bytes::labelled(std::move(bytes));
+  if (!is_binary_data(bytes.view(), charset))
+    if (Result<std::string> text = decode_text(bytes.view(), charset);
+        text && !text->contains('\0'))
+      return Bytes::received(std::move(bytes), std::string(label.empty() ? charset : label),
+                             std::move(*text));
+  return Bytes::labelled(std::move(bytes), charset);
 }
 
 }  // namespace drom

@@ -4,16 +4,34 @@
 #include <string>
 #include <string_view>
 
+#include "base/charset.hpp"
+#include "base/text.hpp"
+#include "base/utf8.hpp"
 #include "drom/base/value.hpp"
 
 namespace drom {
 
-// The text without a byte order mark; it points into `value` or `buffer`. Bytes are decoded as
-// their mark or XML declaration says. Others that are not UTF-8 are a data error that names the line.
+// The text without a byte order mark; it points into `value` or `buffer`. Bytes pass decode_text().
 Result<std::string_view> text_to_parse(const Value& value, std::string& buffer);
 
-// A data error that starts with the line of byte `offset`. LF, CRLF and CR each end a line.
-Error error_in_line(std::string_view text, size_t offset, const std::string& what,
-                    std::string hint);
+// True for bytes whose letters() are not their text. Only text_to_parse() has that, if there is one.
+inline bool needs_decoding(const Value& value) {
+  const Bytes* const bytes = value.as_bytes();
+  return bytes && !bytes->encoded() &&
+         (!bytes->label().value_or("").empty() || find_invalid_utf8(bytes->view()) != kNone);
+}
+// For formats that write bytes in base64: an error if the bytes are said to be a text, and are none.
+Result<void> check_labelled(const Value& value);
+
+// Received bytes that are said to be a text in `charset`, which is a result of text_charset(). They
+// are passed on as they are. `label` is the name under which they have come.
+Bytes received_text(Bytes bytes, std::string_view charset, std::string_view label = {});
+
+// A header or a key, which names no charset. Nothing is lost either way.
+template <class Text>
+Value text_or_bytes(Text&& data) {
+  if (find_invalid_utf8(data) == kNone) return Value(std::forward<Text>(data));
+  return Value(Bytes(std::string(std::forward<Text>(data))));
+}
 
 }  // namespace drom

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "base/text_decoder.hpp"
+#include "base/charset.hpp"
 #include "drom/base/value.hpp"
 
 namespace drom {

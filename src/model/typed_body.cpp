@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/binary_format.hpp"
 #include "base/charset.hpp"
-#include "base/stated_charset.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "drom/model/headers.hpp"
+#include "model/body_text.hpp"
 
 namespace drom {
 namespace {
@@ -64,52 +63,10 @@ bool is_textual(std::string_view type) {
          (name.size() > 4 && iequals(name.substr(name.size() - 4), "+xml"));
 }
 
-bool begins_like_utf16(std::string_view bytes) {
-  return bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
-}
-
-std::string charset_of(std::string_view bytes, std::string_view type) {
-  std::string out = type_parameter(type, "charset");
-  const std::string_view marked = marked_charset(bytes);
-  // The name of the same family stays, so that the bytes are passed on under their own type.
-  if (!marked.empty() && is_textual(type) && !iequals(out.substr(0, marked.size()), marked))
-    out = marked;
-  if (out.empty() || is_multipart(type) || is_utf8_charset(out)) return {};
-  if (is_binary_format(bytes)) return {};  // servers add their default charset to any type
-  // UTF-16 contains zero bytes, so it does not pass as plain text.
-  return is_json(type) && is_plain_text(bytes) ? std::string() : out;
-}
-
-// .NET writes little-endian without a mark. Detect it by the position of the zero bytes in ASCII
-// characters.
-bool is_little_endian(std::string_view bytes) {
-  std::ptrdiff_t balance = 0;
-  for (size_t i = 0; i < bytes.size(); ++i)
-    if (bytes[i] == '\0') balance += i % 2 == 1 ? 1 : -1;
-  return balance > 0;
-}
-
-// Windows labels windows-1252 as ISO-8859-1, which has control characters where the two differ.
-Result<std::string> decode(std::string_view bytes, const std::string& charset) {
-  if (iequals(charset, "UTF-16") && !begins_like_utf16(bytes) && is_little_endian(bytes))
-    return decode_text(bytes, "UTF-16LE");
-  const bool latin = iequals(charset, "ISO-8859-1") || iequals(charset, "latin1");
-  const auto is_control = [](unsigned char c) { return c >= 0x80 && c <= 0x9F; };
-  if (latin && std::ranges::any_of(bytes, is_control)) {
-    Result<std::string> text = decode_text(bytes, "windows-1252");
-    if (text) return text;
-  }
-  return decode_text(bytes, charset);
-}
-
 void say_utf8(std::string& type) {
   if (const std::optional<Parameter> charset = find_parameter(type, "charset"))
     type.erase(charset->begin, charset->end - charset->begin);
   type += "; charset=utf-8";
-}
-
-bool is_ascii(std::string_view text) {
-  return std::ranges::none_of(text, [](char c) { return (c & '\x80') != 0; });
 }
 
 }  // namespace
@@ -120,18 +77,29 @@ std::string type_parameter(std::string_view content_type, std::string_view name)
 }
 
 Value received_body(Bytes bytes, std::string_view content_type) {
-  std::string charset = charset_of(bytes.view(), content_type);
-  if (charset.empty()) return Value(Bytes::received(std::move(bytes)));
-  Result<std::string> text = decode(bytes.view(), charset);
-  if (!text || !is_plain_text(*text)) return Value(Bytes::received(std::move(bytes)));
-  return Value(Bytes::received(std::move(bytes), std::move(charset), std::move(*text)));
+  const std::string_view all = bytes.view();
+  const std::string label = type_parameter(content_type, "charset");
+  // Servers add their default charset to any type.
+  const bool textual = is_textual(content_type);
+  if (!textual && (label.empty() || is_multipart(content_type) || is_binary_data(all, label)))
+    return Bytes::received(std::move(bytes));
+  const std::string_view charset = text_charset(all, meant_by_label(label));
+  const bool is_utf8 = is_utf8_charset(charset);
+  // All charsets that a label can mean agree on ASCII.
+  if (is_utf8 ? !textual || content_type.empty() : is_ascii(all) && !is_known_charset(charset))
+    return Bytes::received(std::move(bytes));
+  // The name of the mark's family stays, so that the bytes are passed on under their own type.
+  const bool holds =
+      charset == meant_by_label(label) || iequals(label.substr(0, charset.size()), charset);
+  Bytes out = received_text(std::move(bytes), charset, holds ? label : "");
+  if (textual || !out.encoded() || is_plain_text(out.encoded()->letters)) return out;
+  return Bytes::labelled(std::move(out), charset);
 }
 
 void read_by_type(Value& body, std::string_view content_type) {
-  const std::string charset = type_parameter(content_type, "charset");
-  if (charset.empty() || is_utf8_charset(charset)) return;
-  const Bytes* const bytes = body.as_bytes();
-  if (bytes && !is_plain_text(bytes->view())) body = received_body(*bytes, content_type);
+  const Bytes* const bytes = content_type.empty() ? nullptr : body.as_bytes();
+  if (bytes && (bytes->is_received() || !type_parameter(content_type, "charset").empty()))
+    body = received_body(*bytes, content_type);
 }
 
 void fit_utf8(std::string& content_type) {

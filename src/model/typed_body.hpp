@@ -13,12 +13,11 @@ namespace drom {
 // The value of `name` in "text/plain; charset=utf-8", without quotes; empty: none.
 std::string type_parameter(std::string_view content_type, std::string_view name);
 
-// Keeps the original bytes and decodes them for readers, using the charset of `content_type`, or a
-// byte order mark. JSON is UTF-8 where it can be (RFC 8259, 8.1).
+// Keeps the original bytes, and decodes them for readers if `content_type` is that of a text or
+// names a charset.
 Value received_body(Bytes bytes, std::string_view content_type);
 
-// received_body() for broker messages. Many senders write UTF-8 but keep a stale Content-Type, so
-// its charset applies only if the bytes are not UTF-8 text.
+// received_body() for broker messages. Without a type they stay as they are.
 void read_by_type(Value& body, std::string_view content_type);
 
 // Changes the charset parameter to UTF-8 if it names another charset.

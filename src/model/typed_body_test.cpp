@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "model/body_text.hpp"
+
 namespace drom {
 namespace {
 
@@ -21,7 +23,7 @@ TEST(ReceivedBody, IsReadByTheCharsetOfItsTypeAndKeepsItsBytes) {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {"M\xFCller"sv, "text/plain; charset=ISO-8859-1"},
       {"M\xFCller"sv, "text/plain; format=flowed; Charset=\"windows-1252\""},
-      {"M\0\xFC\0l\0l\0e\0r\0"sv, "text/plain; charset=utf-16"},  // .NET leaves out the mark
+      {"M\0\xFC\0l\0l\0e\0r\0"sv, "text/plain; charset=utf-16le"},
       {"\0M\0\xFC\0l\0l\0e\0r"sv, "text/plain; charset=utf-16"},
       {"\xFF\xFEM\0\xFC\0l\0l\0e\0r\0"sv, "text/csv"},  // PowerShell says nothing
       {"M\xC3\xBCller"sv, "text/plain; charset=utf-8"},
@@ -43,16 +45,35 @@ TEST(ReceivedBody, StaysBytesWhereItIsNoText) {
                                     {"%PDF-1.4\n%\xE2\xE3"sv, "application/pdf;charset=latin1"sv},
                                     {"\xFC"sv, "text/plain; charset=klingon"sv},
                                     {"\xFC"sv, "text/plain; charset=utf-8"sv},
-                                    {"a\x01\xFC"sv, "text/plain; charset=ISO-8859-1"sv}}) {
+                                    {"a\x01\xFC"sv, "application/x-key; charset=ISO-8859-1"sv}}) {
     EXPECT_FALSE(received(bytes, type).is_readable()) << type;
     EXPECT_EQ(received(bytes, type).letters(), bytes) << type;
   }
 }
 
-TEST(ReceivedBody, TakesJsonForUtf8WhereItCanBe) {
+TEST(ReceivedBody, BelievesTheTypeOfJsonToo) {
   constexpr auto kType = "application/json; charset=ISO-8859-1"sv;
-  EXPECT_EQ(received("\"\xC3\xBC\"", kType).letters(), "\"ü\"");
+  EXPECT_EQ(received("\"\xC3\xBC\"", kType).letters(), "\"Ã¼\"");
   EXPECT_EQ(received("\"\xFC\"", kType).letters(), "\"ü\"");
+}
+
+TEST(ReceivedBody, ThatDoesNotFitItsCharsetIsPassedOnAndHasNoText) {
+  const std::string_view cases[][3] = {
+      {"a\nM\xFCller", "text/plain", "line 2: the text is not UTF-8"},
+      {"\xFC", "text/csv; charset=Shift_JIS", "line 1: the text is not Shift_JIS"},
+      {"ü", "text/plain; charset=klingon", "the character set 'klingon' is not known"},
+      {"M\0\xFC\0"sv, "text/plain; charset=utf-16",
+       "the text looks like UTF-16 without a byte order mark"}};
+  for (const auto& [bytes, type, cause] : cases) {
+    const Value body = received(bytes, type);
+    EXPECT_EQ(sent(body, std::string(type)), std::string(bytes) + "|" + std::string(type));
+    const Result<void> checked = check_labelled(body);
+    ASSERT_FALSE(checked) << type;
+    EXPECT_EQ(checked.error().what, cause);
+    EXPECT_TRUE(checked.error().hint.contains("`charset`"));
+  }
+  EXPECT_TRUE(check_labelled(received("\xFC", "image/png")));
+  EXPECT_EQ(received("plain", "text/plain; charset=binary").letters(), "plain");
 }
 
 TEST(FitCharset, EncodesATextAsItsTypeSays) {
@@ -84,14 +105,14 @@ TEST(FitCharset, PassesOnWhatCameAsItCame) {
   EXPECT_EQ(sent(image, "image/png; charset=ISO-8859-1"), "\x89PNG|image/png; charset=ISO-8859-1");
 }
 
-TEST(ReadByType, TakesUtf8ForWhatItIsWhateverTheTypeSays) {
+TEST(ReadByType, BelievesTheType) {
   const auto letters = [](std::string bytes, std::string_view type) {
     Value body(Bytes::received(Bytes(std::move(bytes))));
     read_by_type(body, type);
     return std::string(body.letters());
   };
   EXPECT_EQ(letters("M\xFCller", "text/plain; charset=ISO-8859-1"), "Müller");
-  EXPECT_EQ(letters("Müller", "text/plain; charset=ISO-8859-1"), "Müller");
+  EXPECT_EQ(letters("Müller", "text/plain; charset=ISO-8859-1"), "MÃ¼ller");
   EXPECT_EQ(letters(std::string("M\0\xFC\0", 4), "text/plain; charset=UTF-16LE"), "Mü");
   EXPECT_EQ(letters("M\xFCller", "text/plain"), "M\xFCller");
 }

@@ -9,19 +9,11 @@
 namespace drom {
 namespace {
 
-// Prometheus drops a whole page for one byte that is no UTF-8.
-std::string readable(std::string text) {
-  while (true) {
-    const size_t at = find_invalid_utf8(text);
-    if (at == std::string::npos) return text;
-    text[at] = '?';
-  }
-}
-
 // The format requires escaping backslash and line feed everywhere, and quotes in labels.
 void append_escaped(std::string& out, std::string_view text, bool in_quotes) {
+  // Prometheus drops a whole page for one byte that is no UTF-8.
   if (find_invalid_utf8(text) != std::string::npos)
-    return append_escaped(out, readable(std::string(text)), in_quotes);
+    return append_escaped(out, valid_utf8(text), in_quotes);
   for (const char c : text) {
     if (c == '\n') {
       out += "\\n";

@@ -3,7 +3,7 @@
 #include "drom/app.hpp"
 #include "drom/rt/random.hpp"
 #include "drom/sql/database.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "testing/result_of.hpp"
 

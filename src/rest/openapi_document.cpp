@@ -109,9 +109,7 @@ std::optional<OpenapiDocument> OpenapiDocument::load(std::string name, const Loc
   if (error || !text)
     return fail("cannot be read", "the path is taken from the folder of the route file");
   if (size > kBytesMax) return fail("is too large", "it may have 10 MB");
-  // PowerShell saves files as UTF-16.
-  const bool wide = text->starts_with("\xFF\xFE") || text->starts_with("\xFE\xFF");
-  Result<std::string> decoded = decode_text(*text, wide ? "UTF-16" : "UTF-8");
+  Result<std::string> decoded = decode_text(*text, "UTF-8");
   if (!decoded) return fail("is no text: " + decoded.error().what, "save it as UTF-8");
   const size_t first = decoded->find_first_not_of(" \t\r\n");
   std::optional<Value> root;

@@ -15,10 +15,9 @@ constexpr size_t kNameBytesMax = 400;  // a Kafka topic has up to 249
 
 std::string note_value(std::string_view text, size_t bytes_max = kNameBytesMax) {
   // Mask before the cut, which can remove the sign by which a secret is known.
-  std::string out = abbreviated(mask_secrets(text), bytes_max, bytes_max - 3);
+  std::string out = abbreviated(valid_utf8(mask_secrets(text)), bytes_max, bytes_max - 3);
   std::ranges::replace_if(
       out, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7F'; }, ' ');
-  for (size_t at = 0; (at = find_invalid_utf8(out)) != std::string::npos;) out[at] = '?';
   return out;
 }
 

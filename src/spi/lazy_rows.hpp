@@ -3,6 +3,7 @@
 // Event loop thread.
 #pragma once
 
+#include "base/charset.hpp"
 #include "drom/spi/data_format.hpp"
 #include "expr/guess.hpp"
 #include "model/typed_body.hpp"
@@ -16,7 +17,8 @@ inline std::string stream_charset(const Message& message) {
   if (const auto* own = dynamic_cast<const LoadableStream*>(message.stream.get()))
     return own->charset();
   if (!message.has_its_own_body()) return {};
-  return type_parameter(message.headers.text("Content-Type"), "charset");
+  return std::string(
+      meant_by_label(type_parameter(message.headers.text("Content-Type"), "charset")));
 }
 
 class LazyRows final : public LoadableStream {

@@ -10,8 +10,7 @@ std::string storable_error(std::string text) {
   constexpr size_t kMax = 2000;
   text.resize(std::min(text.size(), 2 * kMax));
   std::erase(text, '\0');
-  for (size_t at = find_invalid_utf8(text); at != std::string::npos; at = find_invalid_utf8(text))
-    text[at] = '?';
+  text = valid_utf8(text);
   text.resize(utf8_prefix(text, kMax).size());
   return text;
 }

@@ -1,5 +1,5 @@
 # What a user's project looks like: nothing but find_package. main.cpp is that of README.md.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(dromedary_consumer LANGUAGES CXX)
 
 find_package(drom 0.1 REQUIRED)

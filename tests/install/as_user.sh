@@ -265,17 +265,21 @@ deb() {
   [[ -s /var/lib/drom/shop.db && -s /etc/drom/orders.yaml ]]
 }
 
-# The package brings the compiler and CMake, and needs none of the recommended libraries.
+# With GCC and CMake from /opt, the package needs none of the recommended libraries. It refuses Debian's older ones.
 library() {
   "${apt[@]}" update >log 2>&1
   "${apt[@]}" install /opt/dromedary{,-dev}_*.deb >log 2>&1
   [[ -z $(dpkg --verify dromedary-dev) ]]
   ! is_lazy || [[ -z $(find /usr/lib -name 'librdkafka*' -o -name 'libpq*') ]]
   drom init cpp shop >log 2>&1
+  "${apt[@]}" install g++ >log 2>&1
+  if /opt/bin/cmake -S shop -B old -DCMAKE_CXX_COMPILER=/usr/bin/g++ >log 2>&1; then false; fi
+  grep -q 'g++ 16 or later' log
+  PATH=/opt/bin:$PATH
   cmake -S shop -B shop/build >log 2>&1
   cmake --build shop/build >log 2>&1
   quickstart /usr/share/doc/dromedary/README.md shop/build/quickstart_cpp
-  PATH=/bin:$PATH cmake -S shop -B through_link >log 2>&1  # CMake then finds it below the link /lib
+  PATH=/bin:$PATH CXX=/opt/bin/g++ /opt/bin/cmake -S shop -B through_link >log 2>&1  # CMake then finds it below the link /lib
 }
 
 "$@"

@@ -18,7 +18,7 @@ def compile_lines(compiler, lines, *flags):
     source += 'struct Event { static constexpr auto kEventType = "a"; };\n'
     source += "template <> struct drom::ValueConverter<Event> { static Event from_json(std::string_view); };\n#line 1\n"
     source += "".join(f"void slip{i}(Route& r, Exchange& e, App& app) {{ {line} }}\n" for i, line in enumerate(lines))
-    return subprocess.run([compiler, "-std=c++20", "-fsyntax-only", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-isystem", f"{PREFIX}/include",
+    return subprocess.run([compiler, "-std=c++23", "-fsyntax-only", "-DBOOST_ASIO_SEPARATE_COMPILATION", "-isystem", f"{PREFIX}/include",
                            *flags, "-xc++", "-"], input=source, capture_output=True, text=True, check=False)
 
 

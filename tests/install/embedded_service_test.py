@@ -34,7 +34,7 @@ class Programs(unittest.TestCase):
     def by_pkg_config(self, compiler, arguments, packages=()):
         files = str(next(Path(PREFIX).rglob("dromedary.pc")).parent)
         flags = run("pkg-config", "--cflags", "--libs", "dromedary", *packages, PKG_CONFIG_PATH=files).stdout.split()
-        run(compiler, "-std=c++20", "-Wall", "-Wextra", "-Werror", *arguments, *flags, "-o", self.program)
+        run(compiler, "-std=c++23", "-Wall", "-Wextra", "-Werror", *arguments, *flags, "-o", self.program)
 
     def database(self):
         if not available("postgres"):

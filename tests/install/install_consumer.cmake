@@ -15,6 +15,9 @@ add_test(NAME install_consumer COMMAND ${CMAKE_COMMAND}
   -P ${CMAKE_CURRENT_LIST_DIR}/run_consumer.cmake)
 set_tests_properties(install_consumer PROPERTIES LABELS repository FIXTURES_SETUP installed)
 
+drom_python_test(launchers tests/install/repack_test.py)
+set_tests_properties(launchers PROPERTIES ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/system)
+
 add_test(NAME docs_cpp COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/docs/cpp_test.py
   ${PROJECT_BINARY_DIR}/install_consumer/guide/shop)
 set_tests_properties(docs_cpp PROPERTIES LABELS system FIXTURES_REQUIRED installed)

@@ -26,7 +26,7 @@ class ForeignProjects(unittest.TestCase):
 
     def find(self, arguments, *options, code=0):
         (self.folder / "CMakeLists.txt").write_text(
-            f"cmake_minimum_required(VERSION 3.25)\nproject(user CXX)\nfind_package({arguments})\n"
+            f"cmake_minimum_required(VERSION 4.4)\nproject(user CXX)\nfind_package({arguments})\n"
             'if(TARGET drom::drom)\n  message("has the target")\nendif()\n')
         return self.configure(".", f"-DCMAKE_PREFIX_PATH={PREFIX}", *options, code=code)
 

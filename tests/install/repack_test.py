@@ -1,4 +1,4 @@
-"""pip and npm install the packages of both architectures, which are made from stand-in archives. Needs python3-venv and npm."""
+"""pip, npm and Yarn install the packages of both architectures, which are made from stand-in archives."""
 import base64
 import csv
 import hashlib
@@ -110,6 +110,16 @@ class Npm(Case):
         self.assertEqual([folder.name for folder in self.here.glob("node_modules/drom-*")], [f"drom-linux-{NPM_CPUS[OWN]}"])
         self.output("npm", "install", "--global", "--prefix=global", "drom")
         self.expect_program("global/bin/drom", OWN)
+
+    def test_yarn_starts_it_with_each_of_its_linkers(self) -> None:
+        lock = Path(__file__).with_name("yarn") / "package-lock.json"
+        modules = subprocess.check_output([REPACK.parents[1] / "tests/support/node_modules.sh", lock], text=True).strip()
+        self.variables |= {"YARN_NPM_REGISTRY_SERVER": self.registry.url, "YARN_UNSAFE_HTTP_WHITELIST": "127.0.0.1",
+                           "YARN_ENABLE_TELEMETRY": "0", "YARN_NPM_MINIMAL_AGE_GATE": "0"}
+        for linker in "pnp", "node-modules":
+            self.variables["YARN_NODE_LINKER"] = linker
+            self.output(f"{modules}/.bin/yarn", "add", "drom")
+            self.assertEqual(self.output(f"{modules}/.bin/yarn", "drom", "a b", "", "*"), f"{OWN}|a b||*|linked|")
 
     def test_a_program_that_was_left_out_is_named(self) -> None:
         self.output("npm", "install", "--omit=optional", "drom")

@@ -19,14 +19,15 @@ fresh_trial() {
   install -m 644 -t "$roots/trial-$1/opt" "${@:2}" tests/install/as_user.sh
 }
 
-# try_cross_library SYSTEM DEB: a compiler is too slow under qemu, so Debian's cross g++ builds a program with the unpacked library.
+# try_cross_library SYSTEM DEB: a compiler is too slow under qemu, so clang cross-builds a program with the unpacked library.
 try_cross_library() {
-  local work=$roots/build-$1/build/trial
+  local work=$roots/build-$1/build/trial gcc
   in_build_root "$1" ./dev deps
+  gcc=/src/$(cd "$roots/build-$1" && echo build/tools/gcc-*/lib/gcc/*/*)
   rm -rf "$work"
   dpkg-deb --extract "$2" "$work"
   in_build_root "$1" cmake -S examples/quickstart_cpp -B /build/trial/shop -G Ninja -DCMAKE_PREFIX_PATH=/build/trial/usr \
-    -DCMAKE_CXX_COMPILER="$(gnu_cpu "$target")-linux-gnu-g++"
+    -DCMAKE_CXX_COMPILER=clang++-22 -DCMAKE_CXX_FLAGS="--gcc-install-dir=$gcc" -DCMAKE_BUILD_RPATH="$gcc"
   in_build_root "$1" ninja -C /build/trial/shop quickstart_cpp
   in_build_root "$1" bash tests/install/as_user.sh quickstart /src/README.md /build/trial/shop/quickstart_cpp
 }
@@ -53,16 +54,17 @@ try_release() {
     [[ -f $file ]] || { echo "no $file; './dev package $target' makes it" >&2; exit 1; }
   done
   make_root "clean-$system" "$1" --architectures="$target"
-  /usr/bin/python3 -B tests/install/repack_test.py
   try_launcher "$system" pip "${files[3]}"
   try_launcher "$system" npm "${files[4]}"
   fresh_trial "$system" "${files[@]}"
   # The archive comes first, while none of the package's dependencies is installed.
   in_root "trial-$system" "${as_nobody[@]}" bash /opt/as_user.sh archive
-  /usr/bin/python3 -B tests/install/authorities_test.py "$roots/trial-$system" "${files[2]}"
+  python3 -B tests/install/authorities_test.py "$roots/trial-$system" "${files[2]}"
   in_root "trial-$system" bash /opt/as_user.sh deb
   if [[ $target == "$native" ]]; then
     fresh_trial "$system" "${files[@]}"
+    install_tool "$roots/trial-$system/opt" /opt gcc
+    install_tool "$roots/trial-$system/opt" /opt cmake
     in_root "trial-$system" bash /opt/as_user.sh library
   else
     try_cross_library "$system" "${files[1]}"
@@ -79,26 +81,18 @@ try_source() {
   git -C "$system/origin.git" fetch --quiet "$PWD" +HEAD:refs/heads/tried
   plugins=$(grep -lw LIBRARY src/*/*/CMakeLists.txt | cut -d/ -f3)
   # shellcheck disable=SC2086
-  mapfile -t off < <(printf -- '-DDROM_%s=OFF\n' POSTGRES MYSQL BROTLI SNAPPY ZSTD XML PROTOBUF ${plugins^^})
+  mapfile -t off < <(printf -- '-DDROM_%s=OFF\n' POSTGRES MYSQL BROTLI SNAPPY ZSTD PROTOBUF ${plugins^^})
   "${within[@]}" cmake -S tests/install/fetch -B "${top}build/fetch" -G Ninja -DCMAKE_CXX_COMPILER=g++ "${off[@]}" \
     -DURL="file://${top}origin.git" -DTAG="$(git rev-parse HEAD)" -DMAIN="$source/examples/quickstart_cpp/main.cpp"
   "${within[@]}" ninja -C "${top}build/fetch" -k 0 -j "${DROM_JOBS:-$(nproc)}"
   "${within[@]}" bash tests/install/as_user.sh quickstart "$source/README.md" "${top}build/fetch/consumer"
 }
 
-try_source_here() {
-  if (($(g++ -dumpversion | cut -d. -f1) < 14)); then
-    echo "skipped, because the library needs g++ 14 or later"
-  else
-    try_source "$roots/here" "$PWD"
-  fi
-}
-
 for what in "$@"; do
   case $what in
     12 | 13) try_release "$what" ;;
     source) try_source "$roots/build-13" /src in_build_root 13 ;;
-    source-here) try_source_here ;;
+    source-here) try_source "$roots/here" "$PWD" ;;
     *) echo "cannot try '$what': expected 12, 13, source or source-here" >&2; exit 2 ;;
   esac
   echo "try-install $what: ok"

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,7 +39,22 @@ class Bytes {
     bytes.owner_ = std::make_shared<const Encoded>(
         Encoded{std::move(charset), std::move(letters), std::move(bytes.owner_)});
     bytes.received_ = bytes.encoded_ = 1;
+    bytes.labelled_ = bytes.named_ = 0;
     return bytes;
+  }
+  // Received bytes that are said to be text in `charset` ("": UTF-8), but are not decoded. They can
+  // be passed on. A reader that needs their text decodes them, and fails if they do not fit.
+  static Bytes labelled(Bytes bytes, std::string_view charset = {}) {
+    if (!charset.empty()) bytes = received(std::move(bytes), std::string(charset), {});
+    bytes.received_ = bytes.labelled_ = 1;
+    bytes.encoded_ = 0;
+    bytes.named_ = charset.empty() ? 0 : 1;
+    return bytes;
+  }
+  // The `charset` of labelled().
+  std::optional<std::string_view> label() const {
+    if (labelled_ == 0) return std::nullopt;
+    return named_ ? static_cast<const Encoded*>(owner_.get())->charset : std::string_view();
   }
   // Null for UTF-8 text and for binary data.
   const Encoded* encoded() const {
@@ -59,9 +75,11 @@ class Bytes {
 
   std::shared_ptr<const void> owner_;
   const char* data_ = nullptr;
-  size_t size_ : 62 = 0;  // shares its word with the flags, so that a Value does not grow
+  size_t size_ : 60 = 0;  // shares its word with the flags, so that a Value does not grow
   size_t received_ : 1 = 0;
   size_t encoded_ : 1 = 0;  // owner_ is an Encoded
+  size_t labelled_ : 1 = 0;
+  size_t named_ : 1 = 0;  // owner_ is an Encoded without letters
 };
 
 }  // namespace drom

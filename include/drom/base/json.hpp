@@ -1,5 +1,5 @@
 // JSON text <-> Value. NaN and text after the value are not allowed, and depth and memory (1 GB)
-// are limited. A leading byte order mark is skipped, and half a surrogate pair becomes U+FFFD.
+// are limited. A leading byte order mark is skipped, and half a surrogate pair is an error.
 // Errors are ErrorKind::data and name the byte offset and the line. Any thread.
 #pragma once
 

@@ -69,6 +69,7 @@ class Expression {
   struct WrittenAs {
     std::shared_ptr<const Location> where;
     const char* identifier = nullptr;  // "the key", if no part of the result may be missing
+    bool is_shown = false;             // only people read the result, so bytes need not be text
   };
   mutable WrittenAs written_as;
 

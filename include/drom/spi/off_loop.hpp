@@ -5,7 +5,7 @@
 #include "drom/spi/process_function.hpp"
 
 #pragma GCC diagnostic push
-#ifndef __clang__  // g++ 12 objects to a lambda in the frame of a coroutine
+#ifndef __clang__  // g++ objects to a lambda in the frame of a coroutine
 #pragma GCC diagnostic ignored "-Wsubobject-linkage"
 #endif
 

@@ -5,7 +5,7 @@
 #include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_print.hpp"
 #include "drom/base/json.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 
 namespace drom::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "config/option_value.hpp"
 #include "config/properties.hpp"
 #include "config/suggest.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 #include "rt/files/text_file.hpp"
 
 namespace drom::cli {

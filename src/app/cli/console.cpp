@@ -9,7 +9,7 @@
 #include "admin/runtime_file.hpp"
 #include "app/cli/database_session.hpp"
 #include "app/cli/offline_engine.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 
 namespace drom::cli {
 namespace {

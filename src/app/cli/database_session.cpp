@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 #include "outbox/relay/lock_watch.hpp"
 #include "rt/task_group.hpp"
 

@@ -8,7 +8,7 @@
 #include "connectors/debezium_postgres/stores.hpp"
 #include "connectors/webhook/customers/stores.hpp"
 #include "durable/stores.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 #include "outbox/operate/stores.hpp"
 #include "outbox/relay/tenants/noted_tenants.hpp"
 #include "outbox/table/subscribers.hpp"

@@ -6,7 +6,7 @@
 
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 
 namespace drom::cli {
 namespace {

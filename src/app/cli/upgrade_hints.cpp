@@ -25,6 +25,12 @@ constexpr ReleaseChange kReleaseChanges[] = {
     {" contains | !contains |~~| regex |contains(|.matches(|<base64>|<gzipDeflater>|<zipDeflater>",
      "", "", "uri=outbox:",
      "a json or jsonb payload is only a document; set jsonPayload=text if this step needs its text"},
+    {"<from>&uri=file:|<from>&uri=sftp:", "", "charset=", "",
+     "a file that is not UTF-8 fails where its text is needed; set charset=windows-1252 for such files"},
+    {"&include=|?include=|&exclude=|?exclude=", "uri=file:|uri=sftp:", "", "",
+     "include and exclude are Java's regular expressions, in which a dot stands for a letter"},
+    {"lowercase(|toLowerCase", "", "", "",
+     "a capital sigma at the end of a word becomes a final one"},
 };
 
 // "<to>&uri=sql:...&pattern=InOnly"

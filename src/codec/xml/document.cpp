@@ -7,7 +7,6 @@
 
 #include <algorithm>
 
-#include "base/charset.hpp"
 #include "base/lazy_library.hpp"
 #include "base/utf8.hpp"
 #include "model/body_text.hpp"
@@ -24,23 +23,6 @@ constexpr int kNamesMax = 100'000;
 constexpr int kDoctypeBytesMax = 64 * 1024;
 
 constexpr size_t kBytesMax = size_t{1} << 29;  // the library counts in int
-
-// Wide characters without a byte order mark: XML 1.0, appendix F.
-std::string_view charset_of(std::string_view bytes) {
-  if (bytes.starts_with("<\0\0\0"sv)) return "UTF-32LE";
-  if (bytes.starts_with("\0\0\0<"sv)) return "UTF-32BE";
-  if (bytes.starts_with("<\0"sv)) return "UTF-16LE";
-  return bytes.starts_with("\0<"sv) ? "UTF-16BE" : "";
-}
-
-Result<std::string_view> to_utf8(const Value& body, std::string& buffer) {
-  const Bytes* const bytes = body.as_bytes();
-  const std::string_view charset = bytes && !bytes->encoded() ? charset_of(body.raw()) : "";
-  if (charset.empty()) return text_to_parse(body, buffer);
-  Result<std::string> text = decode_text(body.raw(), charset);
-  if (!text) return text.error();
-  return without_byte_order_mark(buffer = std::move(*text));
-}
 
 // The library continues after an error, so it gets its input in blocks, and none after an error.
 struct Parser {
@@ -175,7 +157,7 @@ std::string number_text(double value) {
 
 Result<Document> parse(const Value& body, size_t nodes_max) {
   std::string buffer;
-  const Result<std::string_view> text = to_utf8(body, buffer);
+  const Result<std::string_view> text = text_to_parse(body, buffer);
   if (!text) return text.error();
   if (text->size() > kBytesMax) return Error(ErrorKind::data, "the XML has more than 512 MiB");
   // The library takes a zero after the root element for the end of the input.

@@ -125,7 +125,7 @@ void describe(const ObjectInfo& object, const Dialect& dialect, Message& message
   set("LastModified", modified ? Value(*modified) : Value());
   Object metadata;
   for (const auto& [name, value] : object.metadata)
-    if (!name.starts_with("drom-")) metadata.append(name, broker::text_or_bytes(value));
+    if (!name.starts_with("drom-")) metadata.append(name, text_or_bytes(value));
   set("Metadata", std::move(metadata));
   message.described = BodyMark(message.body, message.stream);
   forget_failed_status(message.headers);
@@ -137,7 +137,7 @@ void receive_metadata(const Metadata& metadata, Headers& headers) {
     std::string_view name = stored;
     for (const std::string_view spelling : kSpellings)
       if (iequals(name, spelling)) name = spelling;
-    broker::receive_header(headers, name, broker::text_or_bytes(value));
+    broker::receive_header(headers, name, text_or_bytes(value));
   }
 }
 

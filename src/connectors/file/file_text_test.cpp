@@ -7,17 +7,15 @@ namespace {
 
 using namespace std::literals;
 
-const std::string kBlob = "\x9C\xB3\x17q\xE2\xA8\xBFz\xD1\x8C\xF0\xB6k\xA4\x99\xDF"s;
+const std::string kBlob = "\x9C\xB3\x17\0q\xE2\xA8\xBFz\xD1\x8C\xF0\xB6k\xA4\x99\xDF"s;
 
 std::string written(const Value& body, const std::string& charset = "") {
   const Result<Bytes> bytes = bytes_of(body, charset);
   return bytes ? std::string(bytes->view()) : "error: " + bytes.error().what;
 }
 
-TEST(FileText, OfAnyWesternOrMarkedFileIsUtf8AndTheFileKeepsItsBytes) {
+TEST(FileText, OfAMarkedFileIsUtf8AndTheFileKeepsItsBytes) {
   const std::pair<std::string, std::string> files[] = {
-      {"M\xFCller\r\n", "Müller\r\n"},
-      {"5 \x80", "5 €"},
       {"\xFF\xFE"
        "x\0\xFC\0"s,
        "xü"},
@@ -33,17 +31,15 @@ TEST(FileText, OfAnyWesternOrMarkedFileIsUtf8AndTheFileKeepsItsBytes) {
     EXPECT_EQ(written(read.body), bytes) << text;
     EXPECT_EQ(written(read.body, "utf-8"), text) << "a charset is for all texts";
   }
-  EXPECT_EQ(read_body("caf\xE9", "").guessed, "windows-1252");
-  EXPECT_EQ(read_body("café", "").guessed, "");
 }
 
 TEST(FileText, IsReadAsTheFileStates) {
   const std::string polish = "<?xml version='1.0' encoding='ISO-8859-2'?>";
+  const std::string utf8 = "<?xml version='1.0' encoding='UTF-8'?>";
   const std::string latin = "<?xml version='1.0' encoding='ISO-8859-1'?>";
-  EXPECT_EQ(read_body(polish + "P\xD3\xA3", "").body.to_text(), polish + "PÓŁ");
-  EXPECT_EQ(read_body(polish + "\xA3", "").guessed, "");
-  EXPECT_EQ(read_body(latin + "\x80\xFC", "").body.to_text(), latin + "€ü");
-  EXPECT_EQ(read_body(latin + "ü", "").body.to_text(), latin + "ü");
+  EXPECT_EQ(read_body(polish + "P\xD3\xA3", "").body.to_text(), utf8 + "PÓŁ");
+  EXPECT_EQ(read_body(latin + "\x80\xFC", "").body.to_text(), utf8 + "€ü");
+  EXPECT_EQ(read_body(latin + "ü", "").body.to_text(), utf8 + "Ã¼");
   EXPECT_EQ(read_body("\xEF\xBB\xBFü", "iso-8859-1").body.to_text(), "ü");
   EXPECT_EQ(read_body("\xFE\xFF\0\xFC"s, "utf-16le").body.to_text(), "ü");
   EXPECT_EQ(read_body("\xFF\xFE\0\0\xFC\0\0\0"s, "").body.to_text(), "ü");
@@ -51,36 +47,36 @@ TEST(FileText, IsReadAsTheFileStates) {
   EXPECT_TRUE(written(Value(polish + "€")).starts_with("error: by its XML declaration"));
 }
 
-TEST(FileText, IsNotGuessedAgainstTheFile) {
-  for (const std::string bytes : {"\xEF\xBB\xBFK\xF6ln", "München K\xF6ln", "K\xF6ln Łask K\xF6ln",
-                                  "<?xml version='1.0' encoding='utf-8'?><a>K\xF6ln</a>"}) {
+TEST(FileText, IsNeverGuessed) {
+  for (const std::string bytes :
+       {"K\xF6ln", "\xEF\xBB\xBFK\xF6ln", "München K\xF6ln", "K\xF6ln Łask K\xF6ln",
+        "<?xml version='1.0' encoding='utf-8'?><a>K\xF6ln</a>"}) {
     const ReadText read = read_body(bytes, "");
     EXPECT_FALSE(read.body.is_readable()) << bytes;
     EXPECT_EQ(written(read.body), bytes);
+    EXPECT_EQ(written(read.body, "utf-8"), "error: line 1: the text is not UTF-8");
   }
-  EXPECT_EQ(read_body("ein \x84Gru\xDF\x93 an alle", "").body.to_text(), "ein „Gruß“ an alle");
-  EXPECT_EQ(read_body("K\xF6ln\r\n\x1A", "").body.to_text(), "Köln\r\n\x1A");
+  EXPECT_EQ(read_body("ein \x84Gru\xDF\x93 an alle", "windows-1252").body.to_text(),
+            "ein „Gruß“ an alle");
+  EXPECT_EQ(read_body("K\xF6ln\r\n\x1A", "windows-1252").body.to_text(), "Köln\r\n\x1A");
 }
 
 TEST(FileText, IsNotWhatBinaryFilesHold) {
-  for (const std::string& bytes :
-       {kBlob, "\x1F\x8B\x08\0\xFC"s, "PK\x03\x04\xFC"s, "\xFF\xFE\0\0"s}) {
+  for (const std::string& bytes : {kBlob, "\x1F\x8B\x08\0\xFC"s, "PK\x03\x04\0\xFC"s}) {
     const ReadText read = read_body(bytes, "");
-    EXPECT_EQ(read.guessed, "");
     EXPECT_FALSE(read.body.is_readable());
     EXPECT_EQ(read.body.raw(), bytes);
     EXPECT_EQ(written(read.body, "iso-8859-1"), bytes);
   }
 }
 
-TEST(FileText, IsNotAKnownBinaryFormatWhateverItsBytesOrTheCharset) {
+TEST(FileText, IsNotBinaryDataWhateverTheCharset) {
   for (const std::string& bytes :
        {"%PDF-1.3\n%\x93\x8C\x8B\x9E\n1 0 obj\n<<>>\nendobj\n"s, "%PDF-1.4\n1 0 obj\n"s,
-        "\r\n%PDF-1.7\n%âãÏÓ\n"s, "PK\x03\x04\xFC"s, "\x1F\x8B\x08\0\xFC"s})
+        "\r\n%PDF-1.7\n%âãÏÓ\n"s, "PK\x03\x04\0\xFC"s, "\x1F\x8B\x08\0\xFC"s})
     for (const char* const charset : {"", "iso-8859-1", "utf-8"}) {
       const ReadText read = read_body(bytes, charset);
       EXPECT_FALSE(read.error || read.body.is_readable()) << bytes << charset;
-      EXPECT_EQ(read.guessed, "");
       EXPECT_EQ(read.body.as_bytes()->in_utf8(), bytes) << "what a broker gets";
       EXPECT_EQ(written(read.body, "utf-16le"), bytes);
     }

@@ -199,19 +199,6 @@ TEST_F(FileDeliveries, EndTheirStreamWhenTheyChange) {
   EXPECT_EQ(end.error().kind, ErrorKind::transient);
 }
 
-TEST_F(FileDeliveries, ThatAreStreamedGetTheCharsetOfTheWholeFile) {
-  const auto files = file::local_files(std::make_shared<Lane>(harness.io(), "test"));
-  const auto directory = *harness.run(files->open(folder.string(), {}));
-  const auto guess = [&](const std::string& first, const std::string& last) {
-    put("a", first + std::string(200'000, '.') + last);
-    return file::guess_charset(**directory->open("a"), UINT64_MAX);
-  };
-  EXPECT_EQ(guess("K\xF6ln", "M\xE1laga"), "windows-1252");
-  EXPECT_EQ(guess("K\xF6ln", "Málaga"), "");
-  EXPECT_EQ(guess("\xEF\xBB\xBF", "K\xF6ln"), "");
-  EXPECT_EQ(guess("<?xml version='1.0' encoding='ISO-8859-2'?>", "\xA3"), "");
-}
-
 TEST_F(FileDeliveries, ThatFailAreAllKept) {
   open({{"moveFailed", "bad"}, {"retryDelay", "0"}});
   for (const char* text : {"1", "2", "3"}) {

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "base/utf8.hpp"
+#include "model/body_text.hpp"
 #include "model/record_headers.hpp"
 #include "model/spare_headers.hpp"
 #include "model/typed_body.hpp"
@@ -14,12 +15,8 @@ namespace {
 constexpr const char* kContentType = "Content-Type";
 constexpr size_t kBlock = 4096;  // bytes that one small body can keep alive
 
-// Keys and header values become text if they are valid text.
-Value text_or_bytes(const void* data, size_t size) {
-  if (!data) return Value();
-  const std::string_view view(static_cast<const char*>(data), size);
-  if (find_invalid_utf8(view) == std::string_view::npos) return Value(view);
-  return Value(Bytes(std::string(view)));
+Value field_value(const void* data, size_t size) {
+  return data ? text_or_bytes(std::string_view(static_cast<const char*>(data), size)) : Value();
 }
 
 template <class Add>
@@ -34,7 +31,7 @@ void each_header(const rd_kafka_message_t& record, Add add) {
        ++i) {
     // Remote senders must not set engine metadata.
     if (is_engine_header(name) || has_header_injection(name)) continue;
-    add(name, text_or_bytes(value, size));
+    add(name, field_value(value, size));
   }
 }
 
@@ -75,7 +72,7 @@ std::string_view key_of(const rd_kafka_message_t& record) {
 }
 
 Value key_value_of(const rd_kafka_message_t& record) {
-  return record.key ? text_or_bytes(record.key, record.key_len) : Value();
+  return record.key ? field_value(record.key, record.key_len) : Value();
 }
 
 Value inherited_key(const Exchange& exchange) {

@@ -139,8 +139,7 @@ Result<void> write_message(const Message& message, Outbound& out) {
 
 void read_message(const Inbound::Fields& fields, Bytes body, Message& out) {
   for (const auto& [name, value] : fields)
-    if (!is_control_field(name))
-      broker::receive_header(out.headers, name, broker::text_or_bytes(value));
+    if (!is_control_field(name)) broker::receive_header(out.headers, name, text_or_bytes(value));
   broker::receive_body(out, std::move(body));
 }
 

@@ -122,9 +122,9 @@ class PullSubscription final : public broker::Subscription {
       fail_unreadable(exchange, pulled.fields.error());
     }
     headers.append("nats.id", pulled.id);
-    headers.append("nats.subject", broker::text_or_bytes(std::string(pulled.message.subject())));
+    headers.append("nats.subject", text_or_bytes(std::string(pulled.message.subject())));
     headers.append("nats.messageTimestamp", pulled.metadata.stored_ns / 1'000'000);
-    if (!pulled.key.empty()) headers.append("nats.messageKey", broker::text_or_bytes(pulled.key));
+    if (!pulled.key.empty()) headers.append("nats.messageKey", text_or_bytes(pulled.key));
   }
 
   async<Result<void>> acknowledge(const Deliveries& done) override { return settle(done, "+ACK"); }

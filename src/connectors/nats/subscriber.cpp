@@ -139,13 +139,13 @@ class Subscriber final : public Consumer {
                  out.message);
     if (!fields) fail_unreadable(out, fields.error());
     Headers& headers = out.message.headers;
-    headers.append("nats.subject", broker::text_or_bytes(std::string(message->subject())));
+    headers.append("nats.subject", text_or_bytes(std::string(message->subject())));
     const auto now = shard_.clock.wall().time_since_epoch();
     headers.append("nats.messageTimestamp", std::chrono::floor<milliseconds>(now).count());
     if (!o_.group.empty()) headers.append("nats.queueName", o_.group);
     const std::string reply(message->reply());
     if (reply.empty()) return out;
-    headers.append("nats.replyTo", broker::text_or_bytes(reply));
+    headers.append("nats.replyTo", text_or_bytes(reply));
     // A sender must not make this user write to the server's API or to a key-value bucket.
     if (!o_.replies || reply.starts_with('$') || !subject_fault(reply, SubjectUse::publish).empty())
       return out;

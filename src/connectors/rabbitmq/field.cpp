@@ -104,11 +104,6 @@ bool put_in_type(const Value& value, std::string_view type, amqp_field_value_t& 
 
 }  // namespace
 
-Value text_or_bytes(std::string_view text) {
-  return find_invalid_utf8(text) == std::string_view::npos ? Value(text)
-                                                           : Value(Bytes(std::string(text)));
-}
-
 WallTime at_second(uint64_t seconds) {
   return WallTime(std::chrono::seconds(static_cast<int64_t>(std::min(seconds, kLastSecond))));
 }

@@ -5,10 +5,10 @@
 #include <amqp.h>
 
 #include "drom/base/value.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::rabbitmq {
 
-Value text_or_bytes(std::string_view text);
 // Clamps to the year 9999; larger values come from senders that use milliseconds.
 WallTime at_second(uint64_t seconds);
 

@@ -7,8 +7,6 @@
 
 namespace drom::redis {
 
-using broker::text_or_bytes;
-
 inline constexpr std::string_view kKeyField = "drom.key";
 
 // Text and bytes as they are, lists and maps as JSON.

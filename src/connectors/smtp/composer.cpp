@@ -1,7 +1,7 @@
 #include "connectors/smtp/composer.hpp"
 
-#include "base/binary_format.hpp"
 #include "base/hex.hpp"
+#include "base/pdf.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "expr/guess.hpp"
@@ -101,21 +101,23 @@ Result<void> attach_files(const Value& files, const EvalScope& scope, Mail& mail
 // one from a BLOB. RTF and PostScript are not, since a reader would get their source code.
 bool is_text(const Value& body) {
   const std::string_view letters = body.letters();
-  if (is_binary_format(letters) || letters.starts_with("{\\rtf") || letters.starts_with("%!PS"))
-    return false;
+  if (is_pdf(letters) || letters.starts_with("{\\rtf") || letters.starts_with("%!PS")) return false;
   const std::string_view unpadded = letters.substr(0, letters.find_last_not_of('\0') + 1);
   return !body.is_bytes() || (find_invalid_utf8(letters) == kNone && unpadded.find('\0') == kNone);
 }
 
-void take_body(const Message& message, Mail& mail) {
+Result<void> take_body(const Message& message, Mail& mail) {
   const Value& body = message.body;
   if (is_text(body)) {
-    mail.text = valid_utf8(body.to_text());
-    return;
+    mail.text = body.to_text();
+    std::string buffer;
+    const Result<std::string_view> text = decode_text(mail.text, "UTF-8", buffer);
+    return text ? Result<void>() : text.error();
   }
   const std::string_view name = message.headers.text("CamelFileName");
   const char* const unnamed = is_pdf(body.letters()) ? "body.pdf" : "body";
   mail.files.push_back({std::string(name.empty() ? unnamed : name), "", body});
+  return {};
 }
 
 }  // namespace
@@ -258,17 +260,21 @@ Result<Mail> Composer::compose(const Exchange& exchange, const Scope& scope,
        {std::pair(&out.subject, subject_), {&out.alternative, alternative_}, {&out.id, id_}}) {
     const Result<std::string> value = evaluated(expression, exchange, eval);
     if (!value) return value.error();
-    *text = valid_utf8(*value);
+    *text = *value;
   }
   if (const Value* const subject = header(takes_subject_, "Subject"))
     out.subject = subject->to_text();
+  for (const std::string& text : {out.subject, out.alternative})
+    if (const Result<std::string> fine = decode_text(text, "UTF-8"); !fine)
+      return Error(ErrorKind::data, "the subject or the alternative: " + fine.error().what,
+                   fine.error().hint);
   if (out.id.empty()) out.id = call_id(exchange, scope, to);
   if (out.id.empty()) out.id = scope.rng.uuid();
   if (out.id.size() > kIdBytesMax) out.id = hex_number(fnv1a(out.id));
   out.id_scope = digest_;
   out.date = scope.clock.wall();
   out.text_type = text_type_;
-  take_body(exchange.message, out);
+  if (const Result<void> taken = take_body(exchange.message, out); !taken) return taken.error();
   if (!attachments_) return out;
   const Result<Value> files = attachments_->evaluate(exchange, eval);
   const Result<void> attached = files ? attach_files(*files, eval, out) : files.error();

@@ -163,8 +163,11 @@ class StreamConsumer final : public Consumer {
     if (line && rules_.lines) {
       marked_ = marked_ || (number_ == 1 && line->starts_with(kByteOrderMark));
       line = decode_text(*line, marked_ ? "UTF-8" : config_.text("encoding"));
-      if (line && line->contains('\0')) line = Error(ErrorKind::data, "it has a NUL byte");
-      if (!line) line.error().hint = "set encoding; for UTF-16 and binary data use readLine=false";
+      if (!line || line->contains('\0'))
+        line = Error(ErrorKind::data,
+                     line ? "it has a NUL byte"
+                          : "it is not " + (marked_ ? "UTF-8" : config_.text("encoding")),
+                     "set encoding; for UTF-16 and binary data use readLine=false");
     }
     if (!line) line.error().what.insert(0, "line " + std::to_string(number_) + " of the stream: ");
     return line;

@@ -192,6 +192,7 @@ Result<Value> serialized(xmlDoc* result, xsltStylesheet* sheet, bool as_bytes) {
     Result<std::string> text = decode_text(bytes, setting(&xsltStylesheet::encoding));
     if (!text) return text.error();
     bytes = std::move(*text);
+    declare_charset(bytes, setting(&xsltStylesheet::encoding));  // in which `file:` writes it
   }
   if (compact && setting(&xsltStylesheet::method) != "text" && bytes.starts_with("<?xml "))
     if (const size_t end = bytes.find('>'); bytes.compare(end + 1, 1, "\n") == 0)

@@ -6,7 +6,6 @@
 #include <set>
 
 #include "base/charset.hpp"
-#include "base/stated_charset.hpp"
 #include "base/utf8.hpp"
 #include "codec/options.hpp"
 #include "codec/xml/document.hpp"

@@ -11,12 +11,14 @@ namespace {
 
 // Bytes in another character set than UTF-8 become a text, or a text becomes such bytes.
 Result<Value> convert_in(std::string_view charset, const Value& value, BodyType type) {
-  if (type == BodyType::text && value.is_bytes()) {
+  // UTF-8 is what a decoded text is in already.
+  const bool is_decoded = value.is_bytes() && value.as_bytes()->encoded();
+  if (type == BodyType::text && value.is_bytes() && !(is_decoded && is_utf8_charset(charset))) {
     Result<std::string> text = decode_text(value.raw(), charset);
     if (!text) return std::move(text.error());
     return Value(std::move(*text));
   }
-  if (type == BodyType::bytes && !value.is_bytes()) {
+  if (type == BodyType::bytes && !value.is_bytes() && !is_utf8_charset(charset)) {
     Result<std::string> bytes = encode_text(value.to_text(), charset);
     if (!bytes) return std::move(bytes.error());
     return Value(Bytes(std::move(*bytes)));
@@ -167,7 +169,6 @@ Step make_convert(const StepSpec& spec, const Config& config, BuildContext& cont
     return Step();
   }
   std::string charset = config.text("charset");
-  if (is_utf8_charset(charset)) charset.clear();
   const bool mandatory = config.flag("mandatory");
   if (spec.name == "convertBodyTo")
     return Step(std::make_unique<ConvertBody>(*type, mandatory, std::move(charset)));

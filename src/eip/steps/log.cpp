@@ -121,6 +121,7 @@ Step make_log(const StepSpec&, const Config& config, BuildContext& context) {
   if (config.has("marker")) options.marker = "[" + config.text("marker") + "] ";
   options.message = message_of(config, context);
   if (!options.message) return Step();
+  options.message->written_as.is_shown = true;
   if (options.level == LogLevel::off) return Step(make_processor([](Exchange&) {}));
   return Step(std::make_unique<LogLine>(std::move(options)));
 }

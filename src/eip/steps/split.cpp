@@ -3,7 +3,7 @@
 // delimiter, anything else is one part; empty input gives none. Parts carry CamelSplitIndex,
 // CamelSplitSize (streaming: only the last) and CamelSplitComplete; the original gets
 // CamelSplitSize. Error rules and transactions: fan_out.hpp.
-#include "base/stated_charset.hpp"
+#include "base/charset.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "eip/aggregation.hpp"
@@ -209,14 +209,11 @@ class Split final : public AsyncProcessor {
     return !options_.reads_entries || row.find("key") || row.find("value");
   }
 
-  // Bytes that show their charset are cut as text. Any others are cut as they are.
+  // Bytes that are said to be a text are cut as one. Any others are cut as they are.
   static Result<void> decode(Value& value) {
-    if (!value.is_bytes() || value.as_bytes()->encoded() || !value.as_bytes()->is_received())
-      return {};
-    const std::string_view bytes = value.raw();
-    const bool has_stray_byte = find_invalid_utf8(bytes) != std::string_view::npos &&
-                                !bytes.contains('\0') && has_utf8_letters(bytes);
-    if (!has_stray_byte && stated_charset(bytes).empty()) return {};
+    const Bytes* const bytes = value.as_bytes();
+    if (!bytes || bytes->encoded() || !bytes->is_received()) return {};
+    if (!bytes->label() && is_utf8_charset(text_charset(bytes->view(), ""))) return {};
     std::string buffer;
     const Result<std::string_view> text = text_to_parse(value, buffer);
     if (!text) return text.error();

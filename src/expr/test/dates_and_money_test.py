@@ -266,7 +266,7 @@ class DatesAndMoney(unittest.TestCase):
 
 
 class Zones(unittest.TestCase):
-    def test_the_folder_of_tzdir_can_be_empty_or_only_list_an_old_name(self):
+    def test_the_folder_of_tzdir_has_the_rules_unless_it_is_empty(self):
         folder = pathlib.Path(self.enterContext(data_folder()))
 
         def hour():
@@ -274,10 +274,9 @@ class Zones(unittest.TestCase):
                                   env=os.environ | {"TZDIR": str(folder)}, capture_output=True, text=True, check=False)
             return done.stdout + done.stderr
 
-        self.assertIn("install the package tzdata", hour())
-        (folder / "Kolkata").write_bytes(pathlib.Path("/usr/share/zoneinfo/Asia/Kolkata").read_bytes())
-        (folder / "tzdata.zi").write_text("L Kolkata Asia/Calcutta\n")
         self.assertIn("05:30", hour())
+        (folder / "tzdata.zi").write_text("# version 2099a\nZ Asia/Kolkata 7:15 - IST\nZ Etc/UTC 0 - UTC\nL Asia/Kolkata Asia/Calcutta\n")
+        self.assertIn("07:15", hour())
 
 
 if __name__ == "__main__":

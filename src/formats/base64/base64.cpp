@@ -43,7 +43,7 @@ class Base64Format final : public DataFormat {
     if (!text) return text.error();
     std::string letters(*text);
     for (const char c : separator_) std::ranges::replace(letters, c, '\n');
-    return codec::unpacked(codec::read_base64(letters));
+    return codec::unpacked(read_base64(letters));
   }
   std::string_view content_type() const override { return type_; }
 

@@ -16,7 +16,7 @@ class JsonFormat final : public DataFormat {
                .ignores_rest = !options.refuses_rest,
                .bytes_max = bytes_max} {}
   Result<Value> marshal(const Value& body) const override {
-    if (const Result<void> checked = codec::check_finite(body); !checked) return checked.error();
+    if (const Result<void> checked = codec::check_writable(body); !checked) return checked.error();
     Value tree = options_.before_writing(body);
     if (options_.wraps_root && !body.is_null()) {
       Object root;
@@ -28,12 +28,14 @@ class JsonFormat final : public DataFormat {
   Result<Value> unmarshal(const Value& body) const override {
     if (!body.is_text() && !body.is_bytes()) return body;  // a tree already
     Result<Value> read = read_json(body.letters(), rules_);
-    if (!read) {  // it can be UTF-16, as PowerShell writes it
+    // The reader checks UTF-8 itself, so only other charsets need a pass of their own.
+    if (!read || (body.is_bytes() && !body.as_bytes()->label().value_or("").empty())) {
       std::string decoded;
-      if (text_to_parse(body, decoded) && !decoded.empty()) read = read_json(decoded, rules_);
+      const Result<std::string_view> text = text_to_parse(body, decoded);
+      if (!text)
+        return Error(ErrorKind::data, "not valid JSON: " + text.error().what, text.error().hint);
+      if (!decoded.empty()) read = read_json(decoded, rules_);
     }
-    if (!read && read.error().hint.empty() && !body.is_readable())
-      read.error().hint = "it is no UTF-8: its sender must name the charset in the Content-Type";
     return options_.after_reading(std::move(read));
   }
   std::string_view content_type() const override {

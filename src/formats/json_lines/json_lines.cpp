@@ -54,7 +54,7 @@ class JsonLinesFormat final : public DataFormat, public CuttingFormat {
         sets_content_type_(config.flag("contentTypeHeader")) {}
 
   Result<Value> marshal(const Value& body) const override {
-    if (const Result<void> checked = codec::check_finite(body); !checked) return checked.error();
+    if (const Result<void> checked = codec::check_writable(body); !checked) return checked.error();
     std::string out;
     const auto write = [&](const Value& record) {
       append_json(out, record);

@@ -1,9 +1,7 @@
 #include "formats/schema_registry/client.hpp"
 
-#include <boost/url/encode.hpp>
-#include <boost/url/rfc/unreserved_chars.hpp>
-
 #include "base/base64.hpp"
+#include "base/hex.hpp"
 #include "codec/member.hpp"
 #include "config/option_value.hpp"
 #include "credentials/oauth.hpp"
@@ -24,7 +22,7 @@ constexpr size_t kReferenceDepthMax = 20;
 using codec::member;
 
 std::string subject_path(const std::string& subject) {
-  return "/subjects/" + boost::urls::encode(subject, boost::urls::unreserved_chars);
+  return "/subjects/" + percent_encode(subject, "-._~");
 }
 
 Document document_of(const Value& answer) {
@@ -133,7 +131,7 @@ struct Client::Tally {
 
 std::string id_path(std::string_view id, const std::string& subject) {
   if (subject.empty() || id[0] != '\0') return path_of(id);  // a GUID is the same in all contexts
-  return path_of(id) + "?subject=" + boost::urls::encode(subject, boost::urls::unreserved_chars);
+  return path_of(id) + "?subject=" + percent_encode(subject, "-._~");
 }
 
 std::string version_path(const std::string& subject, const std::string& version) {
@@ -219,7 +217,7 @@ async<Result<Document>> Client::find(std::string subject, Document schema, bool 
 
 async<Result<Document>> Client::find_artifact(std::string name, std::string schema,
                                               bool registers) {
-  const std::string artifact = boost::urls::encode(name, boost::urls::unreserved_chars);
+  const std::string artifact = percent_encode(name, "-._~");
   const std::string path = registers ? "?ifExists=RETURN_OR_UPDATE&" : "/" + artifact + "/meta?";
   Result<Document> found = co_await call("/groups/default/artifacts" + path + "canonical=true",
                                          std::move(schema), artifact);

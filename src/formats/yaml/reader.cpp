@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "base/base64.hpp"
 #include "base/text.hpp"
 #include "codec/binary.hpp"
 #include "codec/walk.hpp"
@@ -145,7 +146,7 @@ class Reader {
         (tag.empty() && !event.plain_implicit))
       return text;
     if (tag == "!!binary") {
-      Result<std::string> bytes = codec::read_base64(text);
+      Result<std::string> bytes = read_base64(text);
       return bytes ? Bytes(std::move(*bytes)) : fail(bytes.error().what);
     }
     Value out = typed_scalar(text).value_or(text);

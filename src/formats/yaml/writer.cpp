@@ -17,14 +17,6 @@ constexpr size_t kWidth = 80;
 
 bool has(std::string_view text, std::string_view part) { return text.find(part) != kNone; }
 
-// Returns the code of the character at `at` in valid UTF-8, and moves `at` behind it.
-uint32_t next_code(std::string_view text, size_t& at) {
-  uint32_t code = static_cast<unsigned char>(text[at++]);
-  if (code >= 0xC0) code &= code >= 0xF0 ? 0x07 : code >= 0xE0 ? 0x0F : 0x1F;
-  for (; at < text.size() && is_utf8_tail(text[at]); ++at) code = code << 6 | (text[at] & 0x3F);
-  return code;
-}
-
 bool needs_escape(uint32_t code) {
   return (code < ' ' && code != '\n') || (code >= 0x7F && code < 0xA0) || code == 0x2028 ||
          code == 0x2029 || code == 0xFEFF || code == 0xFFFE || code == 0xFFFF;
@@ -32,9 +24,9 @@ bool needs_escape(uint32_t code) {
 
 std::string double_quoted(std::string_view text) {
   std::string out = "\"";
-  for (size_t at = 0; at < text.size();) {
-    const size_t known = std::string_view("\"\\\n\r\t").find(text[at]);
-    const uint32_t code = next_code(text, at);
+  while (!text.empty()) {
+    const size_t known = std::string_view("\"\\\n\r\t").find(text.front());
+    const uint32_t code = take_character(text);
     if (known != kNone) {
       out.append("\\") += R"("\nrt)"[known];
     } else if (needs_escape(code)) {
@@ -165,8 +157,8 @@ class Writer {
   // `indent` is kNone for a key, which stays on one line.
   void text(std::string_view letters, size_t indent) {
     if (!walk_.ok()) return;
-    for (size_t at = 0; at < letters.size();)
-      if (needs_escape(next_code(letters, at))) return put(double_quoted(letters));
+    for (std::string_view rest = letters; !rest.empty();)
+      if (needs_escape(take_character(rest))) return put(double_quoted(letters));
     if (has(letters, "\n")) {
       const bool fragile =
           letters.find_first_of(" \n") == 0 || has(letters, " \n") || letters.ends_with(' ');

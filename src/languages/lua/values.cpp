@@ -8,6 +8,7 @@
 
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::lua {
 namespace {
@@ -21,11 +22,6 @@ Error cannot(const std::string& what, std::string hint = {}) {
 
 void push_text(lua_State* state, std::string_view text) {
   lua_pushlstring(state, text.data(), text.size());
-}
-
-Value plain_string(std::string_view text) {
-  if (find_invalid_utf8(text) == std::string_view::npos) return text;
-  return Bytes(std::string(text));
 }
 
 // Pushes the registry's key for the decimal that came as this float.
@@ -226,7 +222,7 @@ Result<Value> read(lua_State* state, const Value* before, size_t depth) {
       const std::string_view text = text_at(state, -1);
       const auto& strings = StateOwner::of(state).strings;
       if (const auto known = strings.find(text); known != strings.end()) return known->second;
-      return plain_string(text);
+      return text_or_bytes(text);
     }
     case LUA_TUSERDATA:
       lua_getiuservalue(state, -1, 1);
@@ -251,7 +247,7 @@ void push(lua_State* state, const Value& value) {
   if (value.is_null() || value.is_bool()) return owner.json_scalars.enter(value);
   if (lua_type(state, -1) == LUA_TSTRING) {
     const auto [known, added] = owner.strings.emplace(text_at(state, -1), value);
-    if (!added && known->second.kind() != value.kind()) known->second = plain_string(known->first);
+    if (!added && known->second.kind() != value.kind()) known->second = text_or_bytes(known->first);
   } else if (value.is_number() && !lua_isinteger(state, -1) &&
              Value(lua_tonumber(state, -1)) == value) {
     const auto [known, added] = owner.decimals.emplace(lua_tonumber(state, -1), value);

@@ -6,6 +6,7 @@
 #include "base/hex.hpp"
 #include "base/utf8.hpp"
 #include "base/widened.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::amqp {
 namespace {
@@ -297,9 +298,7 @@ Value to_value(const Data& data) {
     case Type::uuid: return uuid_text(data.bytes);
     case Type::binary: return Bytes(data.bytes);
     case Type::string:
-    case Type::symbol:
-      if (find_invalid_utf8(data.bytes) != std::string_view::npos) return Bytes(data.bytes);
-      return data.bytes;
+    case Type::symbol: return text_or_bytes(data.bytes);
     case Type::map: return object_of(data);
     case Type::list:
     case Type::array: {

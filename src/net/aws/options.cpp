@@ -1,5 +1,6 @@
 #include "net/aws/options.hpp"
 
+#include "base/lazy_library.hpp"
 #include "net/aws/access.hpp"
 #include "net/aws/names.hpp"
 #include "spi/step_support.hpp"
@@ -108,6 +109,7 @@ void add_options(ConfigSpec& spec) {
 
 Result<Settings> read_settings(const Config& config, BuildContext& context,
                                std::string_view service, const Given& given) {
+  if (const Result<void> loaded = load_libraries("xml"); !loaded) return loaded.error();
   Result<Access> access = read_access(config, context, service);
   if (!access) return access.error();
   const std::string& url = config.text("uriEndpointOverride");

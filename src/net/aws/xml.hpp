@@ -1,6 +1,5 @@
-// Reads the small XML answers of AWS without libxml2, which is optional. It refuses a DTD, and so
-// all entities but the five of XML. Text is kept exactly, because an S3 key can begin with a space
-// or hold a carriage return. Pure functions; any thread.
+// Reads the XML answers of AWS, with the limits of codec/xml. Text keeps its blanks, because an S3
+// key can begin with one. Any thread.
 #pragma once
 
 #include <string>
@@ -11,7 +10,6 @@
 
 namespace drom::aws {
 
-inline constexpr size_t kXmlDepthMax = 32;
 inline constexpr size_t kXmlElementsMax = 200'000;
 
 // An element. Attributes are dropped.
@@ -28,7 +26,7 @@ struct Xml {
   std::vector<const Xml*> all(std::string_view child_name) const;
 };
 
-// Returns the root. Errors: data, with the byte offset.
+// Returns the root. Errors: data, with the line.
 Result<Xml> parse_xml(std::string_view document);
 // For the text of an element in a request.
 std::string escape_xml(std::string_view text);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/utf8.hpp"
 #include "sql/sqlserver/sqlserver_error.hpp"
 
 namespace drom::sql {
@@ -29,9 +30,7 @@ std::vector<Diagnostic> errors_of(const OdbcHandle& handle, SQLRETURN code);
 // ODBC passes numbers as pointers.
 SQLPOINTER as_attribute(uintptr_t number);
 
-// `text` is valid UTF-8.
-std::u16string to_utf16(std::string_view text);
-// Half of a surrogate pair becomes U+FFFD.
+// Half of a surrogate pair keeps its number, in three bytes that are no valid UTF-8.
 std::string from_utf16(std::u16string_view text);
 inline SQLWCHAR* wide(std::u16string& text) { return reinterpret_cast<SQLWCHAR*>(text.data()); }
 

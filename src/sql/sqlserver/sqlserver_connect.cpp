@@ -80,7 +80,9 @@ Result<void> SqlServerSession::connect(const OdbcDriver& driver,
     token_ = token_attribute(login.secret);
     SQLSetConnectAttrW(connection_.get(), kAccessTokenAttribute, token_.data(), SQL_IS_POINTER);
   }
-  std::u16string units = to_utf16(valid_utf8(*text));
+  if (find_invalid_utf8(*text) != std::string::npos)
+    return Error(ErrorKind::config, "the URL or the login of the data source is not UTF-8");
+  std::u16string units = to_utf16(*text);
   const SQLRETURN code = SQLDriverConnectW(connection_.get(), nullptr, wide(units), SQL_NTS,
                                            nullptr, 0, nullptr, SQL_DRIVER_NOPROMPT);
   if (!SQL_SUCCEEDED(code)) {

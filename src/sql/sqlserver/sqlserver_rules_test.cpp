@@ -199,7 +199,7 @@ TEST(SqlServerText, ConvertsEveryCharacter) {
   EXPECT_EQ(to_utf16(text), std::u16string(u"a\0ä€\U0001F42A\U0010FFFF", 8));
   EXPECT_EQ(from_utf16(to_utf16(text)), text);
   EXPECT_EQ(from_utf16(std::u16string{0xD83D, u'a'}),
-            "\xEF\xBF\xBD"
+            "\xED\xA0\xBD"
             "a");
 }
 

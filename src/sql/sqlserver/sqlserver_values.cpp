@@ -8,6 +8,7 @@
 #include "base/utf8.hpp"
 #include "base/widened.hpp"
 #include "drom/base/json.hpp"
+#include "model/body_text.hpp"
 #include "sql/driver_error.hpp"
 #include "sql/row_spool.hpp"
 #include "sql/sqlserver/sqlserver_text.hpp"
@@ -105,6 +106,12 @@ Value printed_value(SQLSMALLINT type, std::string text) {
   return text;
 }
 
+// A program can have cut a text inside an emoji. That must not fail the other rows of the result.
+Value column_text(std::u16string_view units) {
+  Value out = text_or_bytes(from_utf16(units));
+  return out.is_text() ? out : Bytes::labelled(*out.as_bytes());
+}
+
 class ColumnReader {
  public:
   explicit ColumnReader(const OdbcHandle& statement) : statement_(statement) {}
@@ -137,7 +144,7 @@ class ColumnReader {
       case SQL_TYPE_TIME:
       case kTimeOfDay:
       case kOffsetTime: return whole(SQL_C_CHAR, 1, bytes_) ? printed_value(type, bytes_) : Value();
-      default: return whole(SQL_C_WCHAR, 1, units_) ? Value(from_utf16(units_)) : Value();
+      default: return whole(SQL_C_WCHAR, 1, units_) ? column_text(units_) : Value();
     }
   }
 
@@ -206,7 +213,7 @@ std::vector<Diagnostic> read_pieces(const OdbcHandle& statement, Rows& out) {
     if (code == SQL_NO_DATA) break;
     if (reader.errors.empty()) reader.append_to(text);
   }
-  if (!text.empty()) out.rows.emplace_back(1, Value(from_utf16(text)));
+  if (!text.empty()) out.rows.emplace_back(1, column_text(text));
   return reader.errors;
 }
 

@@ -1,5 +1,5 @@
 # A user's project that builds the library as a part of itself. MAIN is its one source file.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(fetching_consumer LANGUAGES CXX)
 enable_testing()
 

@@ -9,7 +9,7 @@
 #include "app/cli/outbox_print.hpp"
 #include "base/controls.hpp"
 #include "base/utf8.hpp"
-#include "observe/spd_log.hpp"
+#include "observe/stderr_log.hpp"
 
 namespace drom::cli::operate {
 

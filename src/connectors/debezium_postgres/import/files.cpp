@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/charset.hpp"
-#include "base/stated_charset.hpp"
 #include "base/text.hpp"
 #include "config/properties.hpp"
 #include "config/yaml_tree.hpp"
@@ -180,11 +179,9 @@ Settings take_below(Settings& settings, const std::string& prefix) {
 }
 
 Result<void> read_documents(std::string_view bytes, const std::string& file, Documents& out) {
-  // Java reads properties as ISO 8859-1.
-  Result<std::string> decoded =
-      decode_text(bytes, marked_charset(bytes).empty() ? "UTF-8" : marked_charset(bytes));
-  if (!decoded) decoded = decode_text(bytes, "ISO-8859-1");
-  if (!decoded) return decoded.error();
+  Result<std::string> decoded = decode_text(bytes, "UTF-8");
+  if (!decoded)
+    return Error(ErrorKind::data, file + ": " + decoded.error().what, "save it as UTF-8");
   std::string& text = *decoded;
   if (text.find('\0') != kNone)
     return Error(ErrorKind::data, file + " is no text file", "save it as UTF-8");

@@ -4,6 +4,7 @@
 
 #include "base/base64.hpp"
 #include "base/text.hpp"
+#include "base/utf8.hpp"
 #include "connectors/debezium_postgres/records/schemas.hpp"
 #include "drom/base/json.hpp"
 #include "spi/guess_site.hpp"
@@ -42,7 +43,7 @@ std::string with_java_escapes(std::string json) {
                                                   : 1;
     const std::string_view one = rest.substr(0, size);
     if (size == 6) escape(hex_digit(one[4]) * 16 + hex_digit(one[5]));
-    if (size == 4) std::ranges::for_each(java_chars(one), escape);
+    if (size == 4) std::ranges::for_each(to_utf16(one), escape);
     if (size < 4) out += one;
     rest.remove_prefix(one.size());
   }

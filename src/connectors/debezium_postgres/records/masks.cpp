@@ -32,7 +32,7 @@ std::string_view first_chars(std::string_view text, size_t count) {
 // The stream's header, TC_STRING or TC_LONGSTRING, the length, and each surrogate by itself.
 std::string java_serialized(std::string_view text) {
   std::string bytes;
-  for (const unsigned code : java_chars(text)) {
+  for (const unsigned code : to_utf16(text)) {
     if (code < 0x800)
       append_utf8(bytes, code);
     else

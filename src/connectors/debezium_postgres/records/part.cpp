@@ -43,7 +43,7 @@ std::vector<std::string> adjustment_modes() { return {"none", "avro", "avro_unic
 std::string adjusted(std::string_view name, Adjustment mode, std::string_view kept) {
   if (mode == Adjustment::none) return std::string(name);
   std::string out;
-  for (const char16_t code : java_chars(name)) {
+  for (const char16_t code : to_utf16(name)) {
     const char c = code < 0x80 ? static_cast<char>(code) : '?';
     if (mode == Adjustment::avro && out.empty() && is_digit(c)) out += '_';
     if (((c | ' ') >= 'a' && (c | ' ') <= 'z') ||
@@ -53,19 +53,6 @@ std::string adjusted(std::string_view name, Adjustment mode, std::string_view ke
       out += '_';
     else  // Debezium pads only the codes of two digits to four.
       out += "_u" + hex_number(code, code < 0x10 || (code >= 0x100 && code < 0x1000) ? 3 : 4);
-  }
-  return out;
-}
-
-std::u16string java_chars(std::string_view text) {
-  std::u16string out;
-  for (size_t at = 0; at < text.size();) {
-    const auto first = static_cast<unsigned char>(text[at++]);
-    uint32_t code = first & (0xFFU >> static_cast<unsigned>(std::countl_one(first)));
-    for (; at < text.size() && is_utf8_tail(text[at]); ++at)
-      code = code << 6U | (static_cast<unsigned char>(text[at]) & 0x3FU);
-    if (code > 0xFFFF) out += static_cast<char16_t>(0xD7C0 + (code >> 10U));
-    out += static_cast<char16_t>(code > 0xFFFF ? 0xDC00U | (code & 0x3FFU) : code);
   }
   return out;
 }

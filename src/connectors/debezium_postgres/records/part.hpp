@@ -75,7 +75,4 @@ enum class Adjustment : uint8_t { none, avro, avro_unicode };
 std::vector<std::string> adjustment_modes();
 // `kept` has further signs that can follow the first: the dot, in the name of a schema.
 std::string adjusted(std::string_view name, Adjustment mode, std::string_view kept = ".");
-// The characters of Java's String.
-std::u16string java_chars(std::string_view text);
-
 }  // namespace drom::capture

@@ -23,7 +23,7 @@ std::string charset_to_cut(const Message& message) {
   if (message.stream) return stream_charset(message);
   const Bytes* const bytes = message.body.as_bytes();
   const bool is_raw = bytes && !bytes->encoded() && bytes->size() == message.body.letters().size();
-  return is_raw ? "" : "UTF-8";
+  return is_raw ? std::string(bytes->label().value_or("")) : "UTF-8";
 }
 
 // For ${body.key} and ${body.value}.

@@ -33,7 +33,8 @@ class Sqlite(unittest.TestCase):
             load.most, most = 0, load.most
             until(lambda: load.most >= JOBS, "the last process has the permits of the dead ones")
             self.assertEqual(load.nodes[0].stop(), 0)
-        self.assertEqual((max(most, load.most), load.most_calls()), (JOBS, CALLS))
+        self.assertEqual(max(most, load.most), JOBS)
+        self.assertLessEqual(load.most_calls(), CALLS)  # that the rate is reached is shown in virtual time
 
 
 class Postgres(Sqlite):

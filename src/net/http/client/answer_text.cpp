@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/charset.hpp"
-#include "base/stated_charset.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "model/typed_body.hpp"
@@ -29,32 +28,14 @@ std::string unpacked_start(const Response& response, size_t bytes_max) {
   return out;
 }
 
-// Drops a last character that is cut off.
-std::optional<std::string> decoded_start(std::string_view bytes, std::string_view charset) {
-  for (size_t cut = 0; cut < std::min(kLetterBytesMax, bytes.size()); ++cut)
-    if (Result<std::string> text = decode_text(bytes.substr(0, bytes.size() - cut), charset))
-      return std::move(*text);
-  return std::nullopt;
-}
-
-// Servers often name a wrong charset, so it yields to what reads as UTF-8.
-std::string utf8_start(std::string_view bytes, std::string_view type, size_t bytes_max) {
-  const std::string_view valid = bytes.substr(0, find_invalid_utf8(bytes));
-  const bool nearly_all = bytes.size() - valid.size() < kLetterBytesMax;
-  if (is_plain_text(bytes) || (nearly_all && has_utf8_letters(valid)))
-    return std::string(without_byte_order_mark(valid));
-  std::string charset(marked_charset(bytes));
-  if (charset.empty()) charset = type_parameter(type, "charset");
-  if (charset.empty()) charset = declared_charset(bytes);
-  const bool western = iequals(charset, "ISO-8859-1") || iequals(charset, "latin1");
-  if (!charset.empty() && !western && !is_utf8_charset(charset))
-    if (std::optional<std::string> text = decoded_start(bytes, charset)) return std::move(*text);
-  if (nearly_all && bytes.size() >= bytes_max) return std::string(valid);  // cut in a character
-  if (has_utf8_letters(bytes)) return valid_utf8(bytes);
-  // Windows calls this Latin-1 too. It has five gaps, and Latin-1 has none.
-  Result<std::string> text = decode_text(bytes, "windows-1252");
-  if (!text) text = decode_text(bytes, "ISO-8859-1");
-  return text ? std::move(*text) : valid_utf8(bytes);
+// It is only shown, so what does not fit the charset is replaced.
+std::string utf8_start(std::string_view bytes, std::string_view type) {
+  const std::string label = type_parameter(type, "charset");
+  std::string out;
+  TextDecoder decoder{std::string(meant_by_label(label))};
+  if (!decoder.add(bytes, out)) return valid_utf8(without_byte_order_mark(bytes));
+  if (out.empty()) static_cast<void>(decoder.add("", out));  // a last character can be cut off
+  return out;
 }
 
 bool is_unprintable(unsigned char c) { return (c < ' ' && (c < '\t' || c > '\r')) || c == 0x7f; }
@@ -63,7 +44,7 @@ bool is_unprintable(unsigned char c) { return (c < ' ' && (c < '\t' || c > '\r')
 
 std::optional<std::string> readable_answer(const Response& response, size_t bytes_max) {
   const std::string bytes = unpacked_start(response, (bytes_max + 1) * kLetterBytesMax);
-  std::string text = utf8_start(bytes, response.headers.text("Content-Type"), bytes_max);
+  std::string text = utf8_start(bytes, response.headers.text("Content-Type"));
   text.resize(utf8_prefix(text, bytes_max).size());
   while (text.ends_with('\0')) text.pop_back();  // as a C program sends its buffer
   const auto colour_codes = std::ranges::count(text, '\x1b');

@@ -39,19 +39,16 @@ TEST(AnswerText, ReadsTheCharsetThatIsNamed) {
   EXPECT_EQ(shown_answer("\x93\xfa\x96", "text/plain; charset=Shift_JIS"), "日");
 }
 
-TEST(AnswerText, GuessesWhereTheCharsetIsMissingOrWrong) {
-  EXPECT_EQ(shown_answer("caf\xe9"), "café");
-  EXPECT_EQ(shown_answer("ung\xfcltig", "application/json; charset=utf-8"), "ungültig");
-  EXPECT_EQ(shown_answer("ung\xfcltig", "text/plain; charset=odd"), "ungültig");
-  EXPECT_EQ(shown_answer("ungültig", "text/plain; charset=ISO-8859-1"), "ungültig");
-  EXPECT_EQ(shown_answer("fine", "text/plain; charset=UTF-16"), "fine");
+TEST(AnswerText, MarksBytesThatDoNotFitTheCharset) {
+  EXPECT_EQ(shown_answer("ung\xfcltig", "application/json; charset=utf-8"), "ung\uFFFDltig");
+  EXPECT_EQ(shown_answer("ungültig", "text/plain; charset=odd"), "ungültig");
   EXPECT_EQ(shown_answer("ü \xff and more"), "ü \uFFFD and more");
 }
 
 TEST(AnswerText, EndsBetweenTwoCharacters) {
   EXPECT_EQ(shown_answer("ä\xe2\x82"), "ä");
   EXPECT_EQ(shown_answer("abc\xc3", "", "", 4), "abc");
-  EXPECT_EQ(shown_answer("\xe4\xe4\xe4\xe4\xe4", "", "", 5), "ää");
+  EXPECT_EQ(shown_answer("\xe4\xe4\xe4\xe4\xe4", "text/plain; charset=latin1", "", 5), "ää");
 }
 
 TEST(AnswerText, DescribesWhatIsNoText) {

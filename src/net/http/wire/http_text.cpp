@@ -197,11 +197,6 @@ bool media_type_matches(std::string_view types, std::string_view content_type) {
   return false;
 }
 
-Value header_value(std::string value) {
-  if (find_invalid_utf8(value) == std::string_view::npos) return Value(std::move(value));
-  return Value(Bytes(std::move(value)));
-}
-
 bool is_transport_header(std::string_view name) {
   for (const std::string_view own :
        {"Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authenticate", "Proxy-Authorization",

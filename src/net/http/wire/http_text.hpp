@@ -51,9 +51,6 @@ std::string encode_path(std::string_view text);
 // parameters, which do not count.
 bool media_type_matches(std::string_view types, std::string_view content_type);
 
-// Invalid UTF-8 becomes bytes, because it cannot be written as text to JSON or a database.
-Value header_value(std::string value);
-
 // Headers of one connection, never of the message (RFC 9110, 7.6.1), and those that the transport
 // writes itself: Host, Content-Length, Date, Expect.
 bool is_transport_header(std::string_view name);

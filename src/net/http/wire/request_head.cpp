@@ -5,6 +5,7 @@
 #include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::http {
 namespace {
@@ -179,10 +180,10 @@ struct HeadReader {
   void keep(const Field& field, std::string_view glue) {
     const Value* const old = request.headers.find(field.name);
     if (!old)
-      request.headers.append(std::string(field.name), header_value(std::string(field.value)));
+      request.headers.append(std::string(field.name), text_or_bytes(std::string(field.value)));
     else
       request.headers.set(field.name,
-                          header_value(std::string(old->raw()).append(glue).append(field.value)));
+                          text_or_bytes(std::string(old->raw()).append(glue).append(field.value)));
   }
 
   Check field(const Field& field) {

@@ -6,6 +6,7 @@
 
 #include "base/text.hpp"
 #include "base/to_number.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::http {
 namespace {
@@ -60,13 +61,13 @@ Headers joined_fields(std::vector<ResponseField>& fields) {
     if (same.front() != &field) continue;
     if (same.size() > 1 && iequals(field.name, "Set-Cookie")) {
       List list;
-      for (ResponseField* one : same) list.push_back(header_value(std::move(one->value)));
+      for (ResponseField* one : same) list.push_back(text_or_bytes(std::move(one->value)));
       out.append(std::string(field.name), Value(std::move(list)));
       continue;
     }
     for (const ResponseField* one : same.next())
       field.value.append(iequals(field.name, "Cookie") ? "; " : ", ").append(one->value);
-    out.append(std::string(field.name), header_value(std::move(field.value)));
+    out.append(std::string(field.name), text_or_bytes(std::move(field.value)));
   }
   return out;
 }

@@ -1,4 +1,4 @@
-// Log lines on standard error through spdlog: one event is one line, in text or JSON. Any thread.
+// Log lines on standard error: one event is one line, in text or JSON. Any thread.
 #pragma once
 
 #include <memory>

@@ -1,0 +1,11 @@
+# Sets DROM_GCC_MISSING unless the compiler has the C++ library of GCC 16. Read by this build and by the installed package.
+include(CheckCXXSourceCompiles)
+block(PROPAGATE DROM_GCC_MISSING)
+  set(CMAKE_REQUIRED_QUIET ON)
+  set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
+  check_cxx_source_compiles("#include <version>\nstatic_assert(_GLIBCXX_RELEASE >= 16);" DROM_HAS_GCC_16)
+  if(NOT DROM_HAS_GCC_16)
+    unset(DROM_HAS_GCC_16 CACHE)
+    set(DROM_GCC_MISSING "g++ 16 or later, or clang with its C++ library (conda-forge: gxx)")
+  endif()
+endblock()

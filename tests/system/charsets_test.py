@@ -1,0 +1,114 @@
+"""Bytes in any charset reach each reader of text as the right letters, or are refused with the option that mends it. Python's codecs
+judge. Argument: the program `drom`."""
+import base64
+import hashlib
+import http.client
+import json
+import pathlib
+import subprocess
+import sys
+import unittest
+
+from rig import Process, until
+from service import Service, data_folder
+
+PROGRAM = sys.argv.pop(1)
+SAMPLES = {"windows-1252": "Müller €", "windows-1250": "Łódź", "windows-1251": "Москва", "ISO-8859-9": "İğdır", "Shift_JIS": "日本語",
+           "IBM850": "Größe", "UTF-16LE": "Zoë", "UTF-8": "Zoë 😀"}
+# Each gives the body's text unchanged, some as a JSON string.
+READERS = {
+    "joined": [{"setBody": {"simple": "${body}${header.none}"}}],
+    "method": [{"setBody": {"simple": "${body.replaceAll('#', '')}"}}],
+    "function": [{"setBody": {"simple": "${trim()}"}}],
+    "substring": [{"setBody": {"simple": "${substring(0)}"}}],
+    "converted": [{"convertBodyTo": {"type": "String"}}],
+    "typed": [{"setBody": {"simple": "${bodyAs(String)}"}}],
+    "json-template": [{"setBody": {"json": {"a": "${body}"}}}, {"setBody": {"simple": "${body[a]}"}}, {"marshal": {"json": {}}}],
+    "json-format": [{"marshal": {"json": {}}}],
+    "json-function": [{"setBody": {"simple": "${toJson(${body})}"}}],
+    "csv": [{"unmarshal": {"csv": {}}}, {"setBody": {"simple": "${body[0][0]}"}}],
+    "split": [{"split": {"simple": "${body}", "steps": [{"setVariable": {"name": "global:part", "simple": "${body}"}}]}},
+              {"setBody": {"simple": "${variable.global:part}"}}],
+}
+AS_UTF8 = {"setHeader": {"name": "Content-Type", "constant": "text/plain; charset=utf-8"}}
+OF_BYTES = {"echo": [{"log": "got ${body} and ${trim()}"}], "hash": [{"setBody": {"simple": "${hash('1.${body}')}"}}],
+            "base64": [{"setBody": {"simple": "${base64Encode()}"}}]}
+
+
+class Requests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        data = cls.enterClassContext(data_folder())
+        routes = {name: [*steps, AS_UTF8] for name, steps in READERS.items()} | OF_BYTES
+        file = pathlib.Path(data, "routes.yaml")
+        file.write_text(json.dumps([{"from": {"uri": f"platform-http:/{name}", "steps": steps}} for name, steps in routes.items()],
+                                   indent=1))
+        cls.service = Service([PROGRAM, "run", str(file), "-D", "drom.http.host=127.0.0.1", "-D", "drom.http.port={{port}}"], data)
+        cls.addClassCleanup(cls.service.kill)
+
+    def post(self, name, body, content_type):
+        connection = http.client.HTTPConnection("127.0.0.1", self.service.port, timeout=60)
+        self.addCleanup(connection.close)
+        connection.request("POST", f"/{name}", body, {"Content-Type": content_type})
+        answer = connection.getresponse()
+        return answer.status, answer.read()
+
+    def test_each_reader_gets_the_letters_of_a_named_charset(self):
+        for name in READERS:
+            for charset, text in SAMPLES.items():
+                with self.subTest(name, charset=charset):
+                    expected = json.dumps(text, ensure_ascii=False) if name.startswith("json") else text
+                    self.assertEqual(self.post(name, text.encode(charset), f"text/plain; charset={charset}"), (200, expected.encode()))
+
+    def test_each_reader_refuses_them_without_the_name(self):
+        for name in READERS:
+            for charset in SAMPLES.keys() - {"UTF-8"}:
+                with self.subTest(name, charset=charset):
+                    self.assertGreaterEqual(self.post(name, SAMPLES[charset].encode(charset), "text/plain")[0], 400)
+
+    def test_bytes_that_are_only_passed_on_or_signed_need_no_charset(self):
+        for charset, text in SAMPLES.items():
+            body = text.encode(charset)
+            for name, expected in [("echo", body), ("hash", hashlib.sha256(b"1." + body).hexdigest().encode()),
+                                   ("base64", base64.b64encode(body))]:
+                with self.subTest(name, charset=charset):
+                    self.assertEqual(self.post(name, body, "text/plain"), (200, expected))
+
+
+class Files(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(data_folder()))
+        (self.folder / "in").mkdir()
+
+    def start(self, source, *steps):
+        file = self.folder / "routes.yaml"
+        file.write_text(json.dumps([{"from": {"uri": f"file:{self.folder}/in?delay=50&moveFailed=failed&{source}",
+                                              "steps": [*steps, {"to": f"file:{self.folder}/out"}]}}], indent=1))
+        return self.enterContext(Process([PROGRAM, "run", file], self.folder / "log"))
+
+    def test_a_file_that_is_not_utf8_is_kept_and_the_error_names_line_and_option(self):
+        for charset in "utf-16", "windows-1250":
+            (self.folder / "in" / charset).write_bytes("city\nŁódź\n".encode(charset))
+        process = self.start("", {"unmarshal": {"csv": {}}}, {"marshal": {"json": {}}})
+        until(lambda: (self.folder / "in/failed/windows-1250").exists() and (self.folder / "in/.camel/utf-16").exists(), "both files")
+        self.assertEqual({file.name: file.read_text() for file in (self.folder / "out").iterdir()}, {"utf-16": '[["city"],["Łódź"]]'})
+        self.assertRegex(process.log(), "line 2: the text is not UTF-8.*`charset`")
+
+    def test_a_pattern_counts_letters_and_ignores_their_case(self):
+        for name in "MÜLLER.csv", "müller.csv", "mueller.csv":
+            (self.folder / "in" / name).write_bytes(b"M\xfcller")
+        self.start("include=m.ller.csv")
+        until(lambda: len(list((self.folder / "in").glob(".camel/*"))) == 2, "two files")
+        self.assertEqual({file.name: file.read_bytes() for file in (self.folder / "out").iterdir()},
+                         dict.fromkeys(["MÜLLER.csv", "müller.csv"], b"M\xfcller"))
+
+
+class Base64(unittest.TestCase):
+    def test_padding_inside_is_refused(self):
+        for text, code in ("QQ==", 0), ("QQ", 0), ("QQ==QQ==", 1), ("Q=Q=", 1):
+            done = subprocess.run([PROGRAM, "eval", "--body", text, "${base64Decode()}"], capture_output=True, check=False)
+            self.assertEqual(min(done.returncode, 1), code, text)
+
+
+if __name__ == "__main__":
+    unittest.main()
