@@ -34,7 +34,7 @@ class BareOdbc {
       throw std::runtime_error(read.error().message());
     const sql::OdbcDriver driver = need(sql::OdbcDriver::choose(options)).value();
     freetds_ = driver.is_freetds();
-    target_ = sql::to_utf16(
+    target_ = to_utf16(
         need(driver.connection_string(options, options.hosts.front(),
                                       {.user = options.user, .secret = options.password}))
             .value());
@@ -124,7 +124,7 @@ class BareOdbc {
     const sql::OdbcHandle& handle = statement.handle;
     if (!params.empty())
       return bind(statement, params) && read(handle, SQLExecute(handle.get()), reader);
-    std::u16string units = sql::to_utf16(text);
+    std::u16string units = to_utf16(text);
     return read(handle, SQLExecDirectW(handle.get(), sql::wide(units), SQL_NTS), reader);
   }
 
@@ -134,7 +134,7 @@ class BareOdbc {
     statement.places = translated.parameters;
     statement.parameters.resize(statement.places.size());
     std::u16string units =
-        sql::to_utf16(translated.sql.substr(0, translated.sql.rfind(sql::kStateQuery)));
+        to_utf16(translated.sql.substr(0, translated.sql.rfind(sql::kStateQuery)));
     return fine(statement.handle, SQLPrepareW(statement.handle.get(), sql::wide(units), SQL_NTS));
   }
 
@@ -143,7 +143,7 @@ class BareOdbc {
     for (size_t i = 0; i < statement.places.size(); ++i) {
       const Param& given = params[statement.places[i]];
       const auto* const number = std::get_if<int64_t>(&given);
-      const std::u16string units = number ? u"" : sql::to_utf16(std::get<std::string>(given));
+      const std::u16string units = number ? u"" : to_utf16(std::get<std::string>(given));
       Parameter& one = statement.parameters[i];
       const bool fits = units.size() < one.text.size();
       if (!fits) one.text.resize(2 * units.size() + kShortUnits);

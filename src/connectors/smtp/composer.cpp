@@ -1,5 +1,6 @@
 #include "connectors/smtp/composer.hpp"
 
+#include "base/charset.hpp"
 #include "base/hex.hpp"
 #include "base/pdf.hpp"
 #include "base/text.hpp"
