@@ -22,7 +22,7 @@ constexpr Page kPages[] = {
      "their type and cannot add fields. The document goes directly under `json`.",
      "", "{ to: \"${body[email]}\", urgent: false }"},
     {"jsonpath", "JSONPath",
-     "Selects parts of a JSON document, with the syntax of Jayway JsonPath and RFC 9535.",
+     "Selects parts of a JSON document, in the dialect of Jayway JsonPath, as in Camel.",
      "The path.", "\"$.items[?(@.price > 10)].sku\""},
     {"simple", "Simple",
      "Text with ${...} functions, or a predicate. A lone function keeps the type of its value. `csimple` and `file` are other names of this language.",

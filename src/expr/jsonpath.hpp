@@ -1,6 +1,6 @@
 // JSONPath as in Camel (Jayway): a definite path (names and indexes alone) gives its value, any
-// other path a list. RFC 9535's own additions (filters without parentheses, slices with steps,
-// match() and so on) work as well. Numbers keep their digits. Immutable.
+// other path a list. What only RFC 9535 has (slices with steps, match() and so on) follows the RFC.
+// Numbers keep their digits. Immutable.
 #pragma once
 
 #include <memory>
@@ -43,6 +43,7 @@ struct JsonSegment {
 
 enum class JsonFunction : uint8_t {
   none,
+  nodes,  // the argument of count() or value(), where ['a','b'] is two nodes
   length,
   keys,
   min,
@@ -62,6 +63,10 @@ struct JsonPathError {
   std::string what;
   std::string hint;
 };
+
+// Refuses ^ and $ in a pattern of match() or search(). RFC 9535 reads them as ordinary characters
+// and most users as anchors, so either meaning would give some of them a wrong answer.
+Result<void> check_no_anchor(std::string_view pattern);
 
 struct Frame;
 

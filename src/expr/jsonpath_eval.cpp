@@ -101,8 +101,10 @@ void JsonPathEvaluator::descend(const Value& node, const JsonSegment& segment, b
 
 bool JsonPathEvaluator::step(const Value& node, const JsonSegment& segment, bool definite,
                              Found& out) {
+  const auto is_index = [](const JsonSelector& one) { return one.kind == Kind::index; };
+  const bool needed = definite && (segment.selectors.size() == 1 ||
+                                   std::ranges::all_of(segment.selectors, is_index));
   for (const JsonSelector& selector : segment.selectors) {
-    const bool needed = definite && (selector.kind != Kind::name || segment.selectors.size() == 1);
     if (select(node, selector, needed, out)) continue;
     missing_ = &selector;
     return false;

@@ -103,7 +103,8 @@ bool JsonPathEvaluator::passes(const JsonFilter& filter, const Value& current) {
   return compare(filter, current);
 }
 
-// An absent value equals nothing, not even another absent value.
+// In Jayway an absent value equals nothing, not even another one. The functions are those of RFC
+// 9535, where it does.
 bool JsonPathEvaluator::compare(const JsonFilter& filter, const Value& current) {
   const std::optional<Value> left = value_of(filter.left, current);
   if (filter.compare == Compare::match) return left && matches(*filter.right.regex, *left);
@@ -115,6 +116,11 @@ bool JsonPathEvaluator::compare(const JsonFilter& filter, const Value& current) 
               "a filter of JSONPath compares a missing field with null, and finds them different",
               "test first whether it exists: `!@.a || @.a == null`, or `@.a && @.a != null`"};
   const auto holds = [&](Compare op) {
+    if (!left && !right &&
+        (filter.left.kind == JsonOperand::Kind::call ||
+         filter.right.kind == JsonOperand::Kind::call))
+      return op == Compare::equal || op == Compare::less_or_equal ||
+             op == Compare::greater_or_equal;
     return left && right && compare_values_by(op, *left, *right);
   };
   switch (filter.compare) {
@@ -161,29 +167,25 @@ std::optional<Value> JsonPathEvaluator::value_of(const JsonOperand& operand, con
 // The functions of RFC 9535.
 std::optional<Value> JsonPathEvaluator::call(const JsonOperand& operand, const Value& current) {
   const JsonOperand& first = operand.arguments[0];
+  if (first.path.function == JsonFunction::nodes) {
+    Found found;
+    if (!walk(first.from_root ? root_ : current, first.path, found)) found.clear();
+    if (operand.call == JsonOperand::Call::count) return Value(static_cast<int64_t>(found.size()));
+    return found.size() == 1 ? std::optional(*found.front()) : std::nullopt;
+  }
   const std::optional<Value> value = value_of(first, current);
-  if (operand.call == JsonOperand::Call::count) {
-    if (first.kind != JsonOperand::Kind::path) return std::nullopt;
-    if (first.path.definite()) return Value(int64_t{value ? 1 : 0});
-    return Value(static_cast<int64_t>(value && value->as_list() ? value->as_list()->size() : 0));
-  }
-  if (!value) return value;
-  if (operand.call == JsonOperand::Call::value) {
-    const bool several = first.kind == JsonOperand::Kind::path && !first.path.definite() &&
-                         first.path.function == JsonFunction::none;
-    if (!several) return value;
-    const List& found = *value->as_list();
-    return found.size() == 1 ? std::optional(found.front()) : std::nullopt;
-  }
   if (operand.call == JsonOperand::Call::length) {
-    const auto size = size_of(*value);
+    const auto size = value ? size_of(*value) : std::nullopt;
     return size ? std::optional<Value>(*size) : std::nullopt;
   }
-  if (!value->is_text()) return Value(false);
+  if (!value || !value->is_text()) return Value(false);
   std::optional<Regex> regex = operand.regex;
   if (!regex) {
     const std::optional<Value> pattern = value_of(operand.arguments[1], current);
-    Result<Regex> compiled = Regex::compile(pattern ? pattern->to_text() : std::string());
+    if (!pattern || !pattern->is_text()) return Value(false);
+    if (const Result<void> plain = check_no_anchor(pattern->raw()); !plain)
+      return Value(keep(plain.error()));
+    Result<Regex> compiled = Regex::compile(pattern->raw());
     if (!compiled) return Value(false);
     regex = std::move(*compiled);
   }

@@ -36,6 +36,18 @@ constexpr CallName kCalls[] = {{"length", JsonOperand::Call::length, 1},
 
 }  // namespace
 
+Result<void> check_no_anchor(std::string_view pattern) {
+  bool in_set = false;
+  for (size_t at = 0; at < pattern.size(); at += pattern[at] == '\\' ? 2 : 1) {
+    const char c = pattern[at];
+    if (c == '[' || c == ']') in_set = c == '[';
+    if (!in_set && (c == '^' || c == '$'))
+      return Error(ErrorKind::data, "^ and $ are no anchors in match() and search()",
+                   "match() tests the whole text without them; for the character, write [$^]");
+  }
+  return {};
+}
+
 bool JsonPathParser::parse_filter(JsonFilter& out) {
   if (!enter()) return false;
   out.kind = JsonFilter::Kind::any;
@@ -151,10 +163,14 @@ bool JsonPathParser::parse_call(JsonOperand& out) {
     skip_space();
   }
   --depth_;
-  const bool pattern =
-      out.call == JsonOperand::Call::match || out.call == JsonOperand::Call::search;
-  if (pattern && out.arguments[1].kind == JsonOperand::Kind::literal) {
-    Result<Regex> regex = Regex::compile(out.arguments[1].literal.to_text());
+  JsonOperand& last = out.arguments.back();
+  if (out.call == JsonOperand::Call::count || out.call == JsonOperand::Call::value) {
+    if (last.kind != JsonOperand::Kind::path || last.path.function != JsonFunction::none)
+      return fail("count() and value() take a path without a function");
+    last.path.function = JsonFunction::nodes;
+  } else if (out.call != JsonOperand::Call::length && last.literal.is_text()) {
+    const Result<void> plain = check_no_anchor(last.literal.raw());
+    Result<Regex> regex = plain ? Regex::compile(last.literal.raw()) : plain.error();
     if (!regex) return fail(regex.error().what, regex.error().hint);
     out.regex = std::move(*regex);
   }

@@ -95,12 +95,11 @@ bool JsonPathParser::parse_whole(JsonPath& out) {
     out.segments.push_back(std::move(first));
   }
   if (!parse_segments(out)) return false;
-  skip_space();
   return at_end() || fail("'" + std::string(text_.substr(at_, 20)) + "' is not expected here");
 }
 
 bool JsonPathParser::parse_segments(JsonPath& out) {
-  while (peek() == '.' || peek() == '[') {
+  for (skip_space(); peek() == '.' || peek() == '['; skip_space()) {
     if (out.function != JsonFunction::none) return fail("nothing may follow a function");
     if (!parse_segment(out)) return false;
   }

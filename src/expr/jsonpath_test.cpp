@@ -124,6 +124,34 @@ TEST(JsonPath, ValueTakesTheOnlyMatch) {
   EXPECT_EQ(select("$[?value(@.c) == [1]]", items), R"([{"c":[1]}])");
 }
 
+TEST(JsonPath, BlanksMayPrecedeASegment) {
+  expect({{"$ .store\n\t.book [0] ['title']", R"("Sayings")"},
+          {"$.store.book[?(@ .price in [8.95])] .title", R"(["Sayings"])"}});
+}
+
+TEST(JsonPath, MixedSelectorsTakeWhatFits) {
+  expect({{"$[0,'expensive']", "[10]"}, {"$.tags['x',1]", R"(["b"])"}});
+}
+
+TEST(JsonPath, FunctionsOfAFilterFollowTheStandard) {
+  const std::string_view rows = R"([{"n":1,"x":"a$","y":"^a"},{"n":2,"x":"7"},{"n":3}])";
+  EXPECT_EQ(select("$[?count(@['x','y']) == 2].n", rows), "[1]");
+  EXPECT_EQ(select("$[?value(@['x','y']) == '7'].n", rows), "[2]");
+  EXPECT_EQ(select("$[?length(@.x) == length(@.y)].n", rows), "[1,3]");
+  EXPECT_EQ(select("$[?@.x == @.y].n", rows), "[]");
+  EXPECT_EQ(select("$[?search(@.x, @.none) || match(@.x, 7)].n", rows), "[]");
+  EXPECT_EQ(select("$[?count(1) == 1]"), "10: count() and value() take a path without a function");
+}
+
+TEST(JsonPath, MatchAndSearchRefuseAnchors) {
+  const std::string_view rows = R"([{"x":"a$","y":"^a"}])";
+  EXPECT_EQ(select("$[?match(@.x, '[^b][$^]')].x", rows), R"(["a$"])");
+  EXPECT_EQ(select(R"($[?search(@.y, '\\^')].x)", rows), R"(["a$"])");
+  EXPECT_EQ(select("$[?search(@.x, 'a$')]"), "19: ^ and $ are no anchors in match() and search()");
+  EXPECT_EQ(select("$[?search(@.x, @.y)]", rows),
+            "failed: ^ and $ are no anchors in match() and search()");
+}
+
 TEST(JsonPath, ReadsUnicodeEscapes) {
   EXPECT_EQ(select(R"($['\u00E9t\ud83d\ude00'])", "{\"\u00e9t\U0001F600\":1}"), "1");
   for (const char* path : {R"($['\ud83d'])", R"($['\ude00\ude00'])", R"($['\u12'])", R"($['\u)"})
