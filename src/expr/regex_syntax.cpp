@@ -20,15 +20,24 @@ constexpr NamedClass kPosix[] = {{"Lower", "lower"}, {"Upper", "upper"}, {"ASCII
                                  {"Punct", "punct"}, {"Graph", "graph"}, {"Print", "print"},
                                  {"Blank", "blank"}, {"Cntrl", "cntrl"}, {"XDigit", "xdigit"},
                                  {"Space", "space"}};
+// The long names of categories are also those of ECMAScript, whose patterns JSON Schema has.
 constexpr NamedClass kProperties[] = {{"javaLowerCase", "Ll"},
                                       {"javaUpperCase", "Lu"},
                                       {"javaLetter", "L"},
                                       {"javaDigit", "Nd"},
                                       {"javaWhitespace", "White_Space"},
-                                      {"IsLetter", "L"},
-                                      {"IsDigit", "Nd"},
-                                      {"IsPunctuation", "P"},
-                                      {"IsControl", "Cc"},
+                                      {"Letter", "L"},
+                                      {"Lowercase_Letter", "Ll"},
+                                      {"Uppercase_Letter", "Lu"},
+                                      {"Mark", "M"},
+                                      {"Number", "N"},
+                                      {"Decimal_Number", "Nd"},
+                                      {"Digit", "Nd"},
+                                      {"digit", "Nd"},
+                                      {"Punctuation", "P"},
+                                      {"Symbol", "S"},
+                                      {"Separator", "Z"},
+                                      {"Control", "Cc"},
                                       {"LC", "L&"}};
 
 struct Flags {
@@ -186,16 +195,15 @@ class Translator {
           std::string("[:") + (negated ? "^" : "") + std::string(known.pcre) + ":]";
       return in_set ? posix : "[" + posix + "]";
     }
-    const std::string start = negated ? "\\P{" : "\\p{";
-    for (const NamedClass& known : kProperties)
-      if (known.java == name) return start + std::string(known.pcre) + "}";
     if (name == "InBasicLatin" || name == "InBASIC_LATIN")
       return in_set ? (negated ? "[:^ascii:]" : "[:ascii:]")
                     : (negated ? "[[:^ascii:]]" : "[[:ascii:]]");
     if (name.starts_with("Is")) name.remove_prefix(2);
     if (const size_t equals = name.find('='); equals != std::string_view::npos)
       name.remove_prefix(equals + 1);
-    return start + std::string(name) + "}";
+    for (const NamedClass& known : kProperties)
+      if (known.java == name) name = known.pcre;
+    return (negated ? "\\P{" : "\\p{") + std::string(name) + "}";
   }
 
   // The members of a set: items for PCRE2's brackets, and nested sets.

@@ -177,6 +177,7 @@ void add_assertions(Keywords& keywords) {
   };
   keywords["pattern"] = pattern;
   keywords["format"] = format;
+  keywords["contentEncoding"] = keywords["contentMediaType"] = content;
   keywords["uniqueItems"] = unique;
   keywords["required"] = [](const Keyword& k) { return required_names(k, k.value); };
 }

@@ -63,30 +63,12 @@ int draft_of(std::string_view uri) {
 
 Compiler::Compiler(std::optional<bool> formats) : asserts_formats(formats) {
   // Annotations, and keywords that others read.
-  for (const char* name : {"$schema",
-                           "$id",
-                           "id",
-                           "$anchor",
-                           "$comment",
-                           "title",
-                           "description",
-                           "default",
-                           "example",
-                           "examples",
-                           "deprecated",
-                           "readOnly",
-                           "writeOnly",
-                           "contentEncoding",
-                           "contentMediaType",
-                           "contentSchema",
-                           "javaType",
-                           "version",
-                           "minContains",
-                           "maxContains",
-                           "$vocabulary",
-                           "$dynamicAnchor",
-                           "$recursiveAnchor",
-                           "discriminator"})
+  for (const char* name : {"$schema",          "$id",           "id",          "$anchor",
+                           "$comment",         "title",         "description", "default",
+                           "example",          "examples",      "deprecated",  "readOnly",
+                           "writeOnly",        "contentSchema", "javaType",    "version",
+                           "minContains",      "maxContains",   "$vocabulary", "$dynamicAnchor",
+                           "$recursiveAnchor", "discriminator"})
     keywords_[name] = nullptr;
   add_assertions(keywords_);
   add_applicators(keywords_);
@@ -160,8 +142,9 @@ void Compiler::identify(const Value& schema, Place& place) {
     place.base = absolute(place.base, address);
     resources_.emplace(place.base + (anchor.empty() ? "" : "#" + anchor), Resource{&schema, place});
   }
-  if (const Value* const anchor = object.find("$anchor"))
-    resources_.emplace(place.base + "#" + anchor->to_text(), Resource{&schema, place});
+  for (const char* name : {"$anchor", "$dynamicAnchor"})
+    if (const Value* const anchor = object.find(name))
+      resources_.emplace(place.base + "#" + anchor->to_text(), Resource{&schema, place});
 }
 
 const Node* Compiler::node(const Value& schema, Place place) {

@@ -72,6 +72,7 @@ using Keywords = std::map<std::string, Check (*)(const Keyword&)>;
 void add_assertions(Keywords& keywords);
 void add_applicators(Keywords& keywords);
 Check format(const Keyword& keyword);
+Check content(const Keyword& keyword);
 Check required_names(const Keyword& keyword, const Value& names);
 
 class Compiler {

@@ -60,6 +60,24 @@ TEST(JsonSchema, EachKeywordAcceptsAndRejects) {
        "'format':'password','type':'string'",
        "'ab'", "1"},
       {"'format':'ipv6'", "'::1'", "':::1'"},
+      {"'format':'time'", "'05:29:60+05:30'", "'05:29:60Z'"},
+      {"'format':'date-time'", "'2016-12-31T18:59:60-05:00'", "'2016-12-31T18:59:60+05:00'"},
+      {"'format':'email'", "'a@[10.0.0.1]'", "'a@[10.0.0.256]'"},
+      {"'format':'email'", "'a@[IPv6:fe80::1]'", "'a@[fe80::1]'"},
+      {"'format':'uri'", "'https://10.0.0.1.example:8443/'", "'https://shop.example:https/'"},
+      {"'format':'uri'", "'ldap://[fe80::1]/c'", "'ldap://[fe80:1]/c'"},
+      {"'format':'uri-reference'", "'./2:b'", "'2:b'"},
+      {"'format':'iri'", "'https://shop.example/größe'", "'größe:1'"},
+      {"'format':'relative-json-pointer'", "'3/a'", "'03/a'"},
+      {"'format':'regex'", "'(?<!x*)[(?#]'", "'(?P<id>x)'"},
+      {R"('pattern':'^\\p{Uppercase_Letter}\\p{gc=Letter}\\p{IsDigit}')", "'Äß٣'", "'äß٣'"},
+      {"'$ref':'#a','$defs':{'x':{'$dynamicAnchor':'a','const':1}}", "1", "2"},
+      {"'$schema':'http://json-schema.org/draft-07/schema','contentEncoding':'base64'", "''",
+       "'a'"},
+      {"'$schema':'http://json-schema.org/draft-07/schema','contentEncoding':'base64',"
+       "'contentMediaType':'application/json'",
+       "'WzEs\\nMl0='", "'WzEs'"},
+      {"'contentEncoding':'base64','type':'string'", "'a'", "1"},
   };
   for (const auto& [schema, good, bad] : cases) {
     EXPECT_EQ(problem(schema, good), "") << schema;
