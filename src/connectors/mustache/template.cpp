@@ -1,6 +1,7 @@
 #include "connectors/mustache/template.hpp"
 
 #include <kainjow/mustache.hpp>
+#include <utility>
 
 #include "base/text.hpp"
 #include "base/to_number.hpp"
@@ -175,7 +176,8 @@ void list_parts(Part& parent, std::vector<Part*>& out) {
   }
 }
 
-// A line that has only blanks and one tag, which is no variable, leaves nothing.
+// A line that has only blanks and one tag, which is no variable, leaves nothing. The tag keeps the
+// blanks before it as its text, because they indent a partial.
 void drop_lines_of_tags(const std::vector<Part*>& parts) {
   const auto prints = [](const Part* part) {
     return part->tag.type == Tag::variable || part->tag.type == Tag::unescaped_variable ||
@@ -185,8 +187,11 @@ void drop_lines_of_tags(const std::vector<Part*>& parts) {
   for (auto begin = parts.begin(); begin != parts.end();) {
     auto end = std::find_if(begin, parts.end(), std::mem_fn(&Part::is_newline));
     if (end != parts.end()) ++end;
-    if (std::none_of(begin, end, prints) && std::count_if(begin, end, is_tag) == 1)
-      std::for_each(begin, end, [](Part* part) { part->text.clear(); });
+    if (std::none_of(begin, end, prints) && std::count_if(begin, end, is_tag) == 1) {
+      std::string blanks;
+      for (; begin != end; ++begin)
+        blanks += std::exchange((*begin)->text, is_tag(*begin) ? blanks : "");
+    }
     begin = end;
   }
 }
@@ -204,7 +209,11 @@ Result<void> parse_file(const std::filesystem::path& path, std::vector<std::stri
   if (!read || find_invalid_utf8(*read) != kNone)
     return wrong("it is missing or not UTF-8",
                  "{{>NAME}} is the file NAME beside the template, with the same extension");
-  const std::string text(without_byte_order_mark(*read));
+  std::string text;
+  for (const char c : without_byte_order_mark(*read)) {
+    if (text.empty() || text.back() == '\n') text += root.text;
+    text += c;
+  }
   library::context<std::string> names;
   library::context_internal<std::string> state(names);
   std::string problem;

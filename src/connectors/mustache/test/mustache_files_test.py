@@ -20,6 +20,13 @@ class Templates(PeerCase):
         self.start(route("platform-http:/a", {"to": "mustache:a.txt"}))
         self.assertEqual(self.post("/a")[1], "\r\nP P\r\n")
 
+    def test_a_partial_that_stands_alone_is_indented_but_its_values_are_not(self):
+        (self.folder / "a.txt").write_text("order:\n  {{>lines}}\n- {{>note}}")
+        (self.folder / "lines.txt").write_text("{{#body}}\nline: {{.}}\n\t{{>note}}\n{{/body}}\n")
+        (self.folder / "note.txt").write_text("x\ny\n")
+        self.start(route("platform-http:/a", {"to": "mustache:a.txt"}))
+        self.assertEqual(self.post("/a", '["1\\n2"]')[1], "order:\n  line: 1\n2\n  \tx\n  \ty\n- x\ny\n")
+
     def test_nested_sections_are_bounded(self):
         (self.folder / "a.txt").write_text("\ufeff{{#body}}{{#body}}{{{.}}}{{/body}}{{/body}}")
         self.start(route("platform-http:/a", {"to": "mustache:a.txt"}))
