@@ -61,14 +61,14 @@ std::string version_hint(jq_state* state) {
   return jq_compile(state, "trim") ? "this is jq 1.8 or later" : "this is jq 1.7";
 }
 
-// From "jq: error: WHAT at <top-level>, line N:\nSOURCE". The prelude is line 1.
+// From "jq: error: WHAT at <top-level>, line N:\nSOURCE".
 Error syntax_error(std::string message, std::string hint) {
   constexpr std::string_view kPlace = " at <top-level>, line ";
   for (const std::string_view noise : {"jq: error: ", " (Unix shell quoting issues?)"})
     if (const size_t at = message.find(noise); at != kNone) message.erase(at, noise.size());
   if (const size_t at = message.find(kPlace); at != kNone) {
     const long line = std::strtol(&message[at + kPlace.size()], nullptr, 10);
-    message.replace(at, kNone, " in line " + std::to_string(std::max(line - 1, 1L)));
+    message.replace(at, kNone, " in line " + std::to_string(line));
   }
   return Error(ErrorKind::data, "jq: " + message, std::move(hint));
 }

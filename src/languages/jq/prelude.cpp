@@ -174,7 +174,7 @@ std::string prelude_for(std::string_view program, bool old_library, bool checks)
       .append(checks ? kExaminations : "def _drom_field(f; name): f;")
       .append(kUnavailable);
   std::ranges::replace(out, '\n', ' ');
-  return out + '\n';
+  return out;
 }
 
 }  // namespace drom::jq
