@@ -55,6 +55,11 @@ need_tools() {
     quietly "installing $name ${tool_releases[$name]} from conda-forge" install_tool "$folder" "$folder" "$name" ||
       fail "micromamba could not install $name ${tool_releases[$name]}"
   done
+  # A version manager's python3 is a script, which would add a tenth of a second to each of thousands of starts.
+  if [[ " $* " == *" python "* && ! -e $folder/bin/python3 ]]; then
+    mkdir -p "$folder/bin"
+    ln -sf "$(python3 -c 'import sys; print(sys.executable)')" "$folder/bin/python3"
+  fi
   hash -r
   # clang finds only a GCC of the system by itself. A cross build has the libraries of its target in gcc-CPU.
   for name in "$folder/gcc${DEB_HOST_GNU_CPU:+-$DEB_HOST_GNU_CPU}"/lib/gcc/*/*/libgcc.a; do

@@ -34,10 +34,10 @@ class BareOdbc {
       throw std::runtime_error(read.error().message());
     const sql::OdbcDriver driver = need(sql::OdbcDriver::choose(options)).value();
     freetds_ = driver.is_freetds();
-    target_ = to_utf16(
-        need(driver.connection_string(options, options.hosts.front(),
-                                      {.user = options.user, .secret = options.password}))
-            .value());
+    target_ =
+        to_utf16(need(driver.connection_string(options, options.hosts.front(),
+                                               {.user = options.user, .secret = options.password}))
+                     .value());
   }
   ~BareOdbc() { close(); }
   BareOdbc(const BareOdbc&) = delete;

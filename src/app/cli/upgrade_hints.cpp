@@ -29,6 +29,8 @@ constexpr ReleaseChange kReleaseChanges[] = {
      "a file that is not UTF-8 fails where its text is needed; set charset=windows-1252 for such files"},
     {"&include=|?include=|&exclude=|?exclude=", "uri=file:|uri=sftp:", "", "",
      "include and exclude are Java's regular expressions, in which a dot stands for a letter"},
+    {"uri=json-validator:", "", "assertFormats=false", "",
+     "more formats are checked, and uri, time, email and regex more strictly"},
     {"lowercase(|toLowerCase", "", "", "",
      "a capital sigma at the end of a word becomes a final one"},
 };
