@@ -102,6 +102,8 @@ function(drom_program)
     set(shared drom-core)
     list(APPEND programs drom-core)
   endif()
+  # Without optimisation, the allocator would take a tenth of the time of each test.
+  set_source_files_properties(${PROJECT_SOURCE_DIR}/src/app/cli/main_allocator.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS -O2)
   foreach(program ${programs})
     add_executable(${program} ${PROJECT_SOURCE_DIR}/src/app/cli/main.cpp)
     if(NOT DROM_SANITIZE)  # a sanitizer must see every free

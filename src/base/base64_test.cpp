@@ -27,7 +27,7 @@ TEST(Base64, EncodesAsOpenSslDoesAndDecodesItAgain) {
   }
 }
 
-TEST(Base64, TreatsMalformedTextAsOpenSslDoes) {
+TEST(Base64, TreatsAMalformedKeyAsOpenSslDoes) {
   constexpr std::string_view kSome = "Az9/Qb+= \t\n-_\xff";
   std::mt19937 random(1);
   for (int i = 0; i < 100'000; ++i) {
@@ -35,7 +35,10 @@ TEST(Base64, TreatsMalformedTextAsOpenSslDoes) {
     for (char& c : text) c = kSome[random() % kSome.size()];
     auto expected = text.size() % 4 == 0 ? by_openssl(EVP_DecodeBlock, text) : std::nullopt;
     if (expected) expected->resize(expected->size() - text.ends_with('=') - text.ends_with("=="));
-    ASSERT_EQ(decode_base64(text), expected) << text;
+    ASSERT_EQ(decode_base64_key(text), expected) << text;
+    const bool pads_inside =
+        text.substr(0, text.find_last_not_of('=') + 1).contains('=') || text.ends_with("===");
+    ASSERT_EQ(decode_base64(text), pads_inside ? std::nullopt : expected) << text;
   }
 }
 

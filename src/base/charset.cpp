@@ -173,7 +173,7 @@ Result<std::string_view> decode_text(std::string_view bytes, std::string_view na
                                      std::string& buffer) {
   std::optional<Converter> converter;
   const Result<std::string_view> charset = open_for(bytes, named, converter);
-  if (!charset) return charset;
+  if (!charset) return error_in_line(bytes, 0, charset.error().what, charset.error().hint);
   std::string_view text = bytes;
   size_t bad = kNone;
   if (converter) {

@@ -40,7 +40,7 @@ TEST(Charset, TakesUtf16WithoutAMarkForBigEndian) {
   EXPECT_EQ(decoded("x\0y\0"sv, "UTF-16LE"), "xy");
   for (const char* const named : {"UTF-16", ""})
     EXPECT_EQ(decoded("x\0y\0"sv, named),
-              "error: the text looks like UTF-16 without a byte order mark");
+              "error: line 1: the text looks like UTF-16 without a byte order mark");
 }
 
 TEST(Charset, NamesTheLineThatIsWrong) {

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "base/json_reader.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -137,6 +138,13 @@ Error syntax_error(const std::string& what, std::string_view text, size_t offset
   return Error(ErrorKind::data, "not valid JSON: " + what + place, std::move(hint));
 }
 
+// The parser has no error of its own for the first half of a surrogate pair without a second.
+bool follows_first_half(std::string_view text, size_t offset) {
+  const size_t at = text.substr(0, offset).rfind("\\u", offset - 6);
+  return offset >= 6 && at != kNone && offset - at < 12 &&
+         is_among(ascii_lower(text.substr(at + 2, 2)), {"d8", "d9", "da", "db"});
+}
+
 Result<Value> parse(std::string_view text, const JsonRules& rules) {
   const std::string_view document = without_byte_order_mark(text);
   const size_t mark = text.size() - document.size();
@@ -153,7 +161,8 @@ Result<Value> parse(std::string_view text, const JsonRules& rules) {
   if (ec == json::error::too_deep)
     return syntax_error("nested deeper than " + std::to_string(rules.depth_max) + " levels", text,
                         used);
-  if (ec == json::error::illegal_leading_surrogate || ec == json::error::illegal_trailing_surrogate)
+  if (ec == json::error::illegal_leading_surrogate ||
+      ec == json::error::illegal_trailing_surrogate || (ec && follows_first_half(text, used)))
     return syntax_error("half of a surrogate pair", text, used,
                         "the sender has cut a text inside a character, such as an emoji");
   if (ec) return syntax_error(ec.message(), text, used);

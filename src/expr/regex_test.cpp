@@ -42,7 +42,7 @@ TEST(Regex, WorksOnCharacters) {
   EXPECT_EQ(replace(".", "é😀a", "x"), "xxx");
   EXPECT_EQ(replace("[éè]", "à la carte", "e"), "à la carte");
   EXPECT_EQ(replace("\\w", "aé", "x"), "xé");
-  EXPECT_EQ(replace(".", "a\xFF", "x"), "xx");
+  EXPECT_EQ(replace(".", "a\xFF", "x"), "failed: line 1: the text is not UTF-8");
 }
 
 TEST(Regex, DotAndAnchorsKeepToJavasRulesForLines) {

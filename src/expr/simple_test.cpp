@@ -170,9 +170,9 @@ TEST_F(Simple, ConversionsFailRatherThanGuess) {
   EXPECT_EQ(value("${bodyAs(byte[])}").kind(), Value::Kind::bytes);
   exchange.message.body = "1.5x";
   EXPECT_EQ(error("${bodyAs(int)}"), "bodyAs: a text cannot be converted to an integer");
-  exchange.message.body = Bytes("\xff\xfe");
+  exchange.message.body = Bytes("\xfc\xfe");
   EXPECT_EQ(error("${bodyAs(String)}"),
-            "bodyAs: a bytes cannot be converted to a text: it is no UTF-8");
+            "bodyAs: a bytes cannot be converted to a text: line 1: the text is not UTF-8");
   exchange.message.body = Value();
   EXPECT_TRUE(value("${bodyAs(String)}").is_null());
   EXPECT_EQ(error("${mandatoryBodyAs(String)}"), "mandatoryBodyAs: the value is null");

@@ -61,9 +61,9 @@ TEST(ReceivedBody, ThatDoesNotFitItsCharsetIsPassedOnAndHasNoText) {
   const std::string_view cases[][3] = {
       {"a\nM\xFCller", "text/plain", "line 2: the text is not UTF-8"},
       {"\xFC", "text/csv; charset=Shift_JIS", "line 1: the text is not Shift_JIS"},
-      {"ü", "text/plain; charset=klingon", "the character set 'klingon' is not known"},
+      {"ü", "text/plain; charset=klingon", "line 1: the character set 'klingon' is not known"},
       {"M\0\xFC\0"sv, "text/plain; charset=utf-16",
-       "the text looks like UTF-16 without a byte order mark"}};
+       "line 1: the text looks like UTF-16 without a byte order mark"}};
   for (const auto& [bytes, type, cause] : cases) {
     const Value body = received(bytes, type);
     EXPECT_EQ(sent(body, std::string(type)), std::string(bytes) + "|" + std::string(type));

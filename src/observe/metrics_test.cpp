@@ -55,7 +55,7 @@ TEST(Exposition, WritesNothingButUtf8) {
   Exposition page;
   page.family("a", "h");
   page.sample({{"name", "caf\xe9 \u00e9"}}, 1);
-  EXPECT_TRUE(has_line(page.take(), "a{name=\"caf? \u00e9\"} 1"));
+  EXPECT_TRUE(has_line(page.take(), "a{name=\"caf\uFFFD \u00e9\"} 1"));
 }
 
 TEST(Exposition, TellsCountersByTheirNames) {

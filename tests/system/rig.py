@@ -32,10 +32,13 @@ def logs():
 
 def poll(condition, seconds, pause=0.02):
     """The first true result of `condition`, or its last result when the time is over."""
-    deadline = time.monotonic() + seconds
-    while not (found := condition()) and time.monotonic() < deadline:
-        time.sleep(pause)
-    return found
+    began = time.monotonic()
+    while True:
+        asked = time.monotonic()
+        if (found := condition()) or (now := time.monotonic()) >= began + seconds:
+            return found
+        # A look that starts a program takes the processor from what it waits for. So the longer the wait, the rarer such looks.
+        time.sleep(max(pause, min(3 * (now - asked), (now - began) / 4, 0.5)))
 
 
 def until(condition, what="the awaited state", pause=0.02, seconds=TIMEOUT_S):

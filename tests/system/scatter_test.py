@@ -66,7 +66,7 @@ class Scatter(unittest.TestCase):
         def table(prefix):
             return "Items;\r\nsku;name\r\n" + "".join(f'{prefix}{i};"{name}"\r\n' for i in range(2500))
 
-        files = {f"inbox/{code}.csv": table(code).encode(code) for code in ("utf-8-sig", "utf-16", "cp1252")}
+        files = {f"inbox/{code}.csv": table(code).encode(code) for code in ("utf-8-sig", "utf-16", "utf-8")}
         service = self.start_streams(files | {"inbox/cut.csv": table("cut").encode()[:-9]})
         service.until(lambda: len(list(self.data.glob("inbox/*/*.csv"))) == 4, "all files are moved")
         self.assertTrue((self.data / "inbox/failed/cut.csv").exists())

@@ -20,7 +20,7 @@ def run_python(folder, program, *arguments, paths=()):
     if found.returncode:
         return missing(f"the packages of {requirements}")
     variables = {"DROM_PROGRAM": os.path.abspath(program), "PYTHONPATH": os.pathsep.join(map(str, (HERE, *paths)))}
-    return subprocess.call([found.stdout.strip(), "-B", *arguments], cwd=folder, env=os.environ | variables)
+    return subprocess.call([found.stdout.strip(), *arguments], cwd=folder, env=os.environ | variables)
 
 
 def run_cases(test_file, arguments, *modules):
@@ -31,4 +31,5 @@ def run_cases(test_file, arguments, *modules):
 def add_packages(requirements: Path) -> None:
     """Lets this process import the packages of the file."""
     python = subprocess.check_output([HERE.parent / "support/python_env.sh", requirements], text=True).strip()
+    sys.dont_write_bytecode = False  # else each test would compile the packages again
     sys.path.extend(map(str, Path(python).parents[1].glob("lib/*/site-packages")))

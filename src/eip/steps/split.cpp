@@ -209,11 +209,12 @@ class Split final : public AsyncProcessor {
     return !options_.reads_entries || row.find("key") || row.find("value");
   }
 
-  // Bytes that are said to be a text are cut as one. Any others are cut as they are.
+  // Binary data is cut as it is, and all other bytes as a text.
   static Result<void> decode(Value& value) {
     const Bytes* const bytes = value.as_bytes();
     if (!bytes || bytes->encoded() || !bytes->is_received()) return {};
-    if (!bytes->label() && is_utf8_charset(text_charset(bytes->view(), ""))) return {};
+    if (!bytes->label() && is_binary_data(bytes->view(), text_charset(bytes->view(), "")))
+      return {};
     std::string buffer;
     const Result<std::string_view> text = text_to_parse(value, buffer);
     if (!text) return text.error();

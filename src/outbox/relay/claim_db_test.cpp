@@ -312,7 +312,8 @@ TEST_P(OutboxDb, AFailedHeadHoldsItsKeyBackAndOnlyItsKey) {
   EXPECT_EQ(seen.size(), 5u);
   expect_key_order();
   EXPECT_EQ(number("SELECT attempts FROM outbox_x WHERE payload = 'a2'"), 3);
-  EXPECT_EQ(run("SELECT last_error FROM outbox_x WHERE payload = 'a2'").rows[0][0], Value("boom?"));
+  EXPECT_EQ(run("SELECT last_error FROM outbox_x WHERE payload = 'a2'").rows[0][0],
+            Value("boom\uFFFD"));
 }
 
 TEST_P(OutboxDb, ARedeliveryHasTheSameEventId) {

@@ -81,7 +81,7 @@ TEST_F(LogModeTest, HoldsKeepTheirOrderAndTheirErrorsAreCleanAndBounded) {
   EXPECT_EQ(at(0, "id"), Value(7));
   EXPECT_EQ(at(0, "status"), Value("due"));
   EXPECT_EQ(at(0, "delay"), Value(250));
-  EXPECT_EQ(at(0, "error"), Value("noway??"));
+  EXPECT_EQ(at(0, "error"), Value("noway\uFFFD\uFFFD"));
   EXPECT_EQ(at(1, "status"), Value("dead"));
   EXPECT_EQ(at(1, "error").to_text().size(), 1999u);
   EXPECT_EQ(at(2, "n"), Value(2));

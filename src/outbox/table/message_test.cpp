@@ -149,7 +149,7 @@ TEST(OutboxMessage, WhatIsNotSentOnIsStoredUnderReservedNames) {
   const Error caught(ErrorKind::data, "bad \xff");
   EXPECT_EQ(store_headers(headers, HeaderFilter({"*", "page"}), false, &caught).raw(),
             R"({"tenant":"a","drom.received":["tenant"],"drom.local":{"X-Token-Id":"b",)"
-            R"("page":"c"},"drom.caught":{"kind":"data","message":"bad ?"}})");
+            R"("page":"c"},"drom.caught":{"kind":"data","message":"bad �"}})");
 }
 
 TEST(OutboxMessage, TheFilterKeepsNamesPrefixesAndTheTrace) {

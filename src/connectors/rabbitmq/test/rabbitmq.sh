@@ -52,13 +52,13 @@ CONF
   fi
   echo "[$plugins]." >"$dir/enabled_plugins"
   if [[ $EUID -eq 0 ]]; then chown -R "$user": "$dir"; fi
-  local settings=(
+  local settings=(  # with +sbwt none, Erlang does not spin while it waits
     PATH="$path" HOME="$dir" ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT="$epmd"
     RABBITMQ_NODENAME="drom$port@localhost" RABBITMQ_DIST_PORT="$dist"
     RABBITMQ_CONFIG_FILE="$dir/rabbitmq" RABBITMQ_ENABLED_PLUGINS_FILE="$dir/enabled_plugins"
     RABBITMQ_CONF_ENV_FILE=/dev/null RABBITMQ_MNESIA_BASE="$dir/mnesia"
     RABBITMQ_LOG_BASE="$dir/logs" RABBITMQ_PID_FILE="$dir/server.pid"
-    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1}'
+    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='+sbwt none +sbwtdcpu none +sbwtdio none -kernel inet_dist_use_interface {127,0,0,1}'
   )
   # An epmd of ours: one that the node starts would outlive us.
   (cd "$dir" && as_child "$user" env "${settings[@]}" epmd >>"$dir/log" 2>&1 </dev/null) &

@@ -271,7 +271,7 @@ class Deliveries(Receivers):
         self.publish(*range(len(answers)))
         self.until(self.outcomes, ["delivered"] * len(answers))
         self.assertEqual([(one["status"], one["answer"]) for one in reversed(self.api("GET", "/attempts"))],
-                         [(200, "ok"), (201, "café"), (202, "packed"), (203, "cut")])
+                         [(200, "ok"), (201, "caf\ufffd"), (202, "packed"), (203, "cut")])
 
     def test_old_attempts_and_links_are_purged(self):
         self.bean = "brief"

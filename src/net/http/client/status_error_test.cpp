@@ -48,7 +48,7 @@ TEST(StatusError, QuotesWhatTheServerSaid) {
             "it said: no stock");
   EXPECT_EQ(hint("<e:Reason><e:Text xml:lang='en'>too late</e:Text></e:Reason>"),
             "it said: too late");
-  EXPECT_EQ(hint("ung\xfcltig"), "it said: ungültig");
+  EXPECT_EQ(hint("ung\xfcltig"), "it said: ung\uFFFDltig");
   for (const char* nothing : {"", " \n", "<html>no</html>", "\xff\xfe", "\x89\x01\x02"})
     EXPECT_EQ(hint(nothing), "");
 }

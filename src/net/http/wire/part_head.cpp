@@ -180,7 +180,11 @@ Result<PartHead> read_part_head(std::string_view lines, std::string_view outer) 
 Result<std::string> undo(PartCoding coding, std::string_view content) {
   if (coding == PartCoding::none) return std::string(content);
   if (coding == PartCoding::quoted_printable) return decode_quoted_printable(content);
-  Result<std::string> bytes = read_base64(content);
+  std::string letters;
+  for (const char c : content)
+    if (c != '\r' && c != '\n' && c != ' ' && c != '\t') letters += c;
+  if (letters.empty()) return letters;
+  std::optional<std::string> bytes = decode_base64(letters);
   if (!bytes) return bad_part("that is no base64");
   return std::move(*bytes);
 }
