@@ -21,6 +21,7 @@ ROOT = Path(__file__).resolve().parent.parent
 FILES = {
     "CMakeLists.txt": f"""cmake_minimum_required(VERSION 4.4)
 project(planted CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_STANDARD 20)
 include({ROOT}/cmake/DromUnity.cmake)
 include_directories(src)

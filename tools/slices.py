@@ -84,7 +84,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev slices", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="slices to run; `all` runs each, and resumes after a stop or a failure")
     parser.add_argument("--within", type=int, metavar="SECONDS", help="runs those that can end in this time, and at least one")
+    parser.add_argument("--turn", type=int, metavar="NUMBER", help="runs the slice with this number, counted round and round")
     args = parser.parse_args()
+    if args.turn is not None:
+        args.names = [list(table)[args.turn % len(table)]]
     if unknown := [name for name in args.names if name not in table and args.names != ["all"]]:
         parser.error(f"no slice '{unknown[0]}': expected all, or some of {' '.join(table)}")
     state = Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local/state")

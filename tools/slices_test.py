@@ -72,6 +72,14 @@ class Coverage(unittest.TestCase):
         self.assertGreater(len(wanted), 10)
         self.assertEqual([name for name in wanted if not any(re.search(pattern, name) for pattern in patterns)], [])
 
+    def test_five_runs_of_the_workflow_give_each_its_turn(self):
+        workflow = (schedule.ROOT / ".github/workflows/test.yml").read_text()
+        lanes = [int(lane) for lane in re.search(r"lane: \[(.*)\]", workflow)[1].split(",")]
+        step = int(re.search(r"--turn \$\(\(GITHUB_RUN_NUMBER \* (\d+) \+ LANE", workflow)[1])
+        for first in range(len(self.table)):
+            turns = {(run * step + lane) % len(self.table) for run in range(first, first + 5) for lane in lanes}
+            self.assertEqual(len(turns), len(self.table))
+
     def test_each_later_server_is_in_one(self):
         servers = re.findall(r"^([\w.-]+)\t", (schedule.ROOT / "tests/servers.tsv").read_text(), re.MULTILINE)
         self.assertCountEqual(re.findall(r"test-servers (\S+)", self.commands), servers)

@@ -10,6 +10,7 @@ ROOT = Path(__file__).resolve().parent.parent
 LLD = "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=lld"
 PROJECT = f"""cmake_minimum_required(VERSION 4.4)
 project(ordered CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_STANDARD 20)
 add_compile_options(-ffunction-sections)
 include("{ROOT}/cmake/DromStartOrder.cmake")

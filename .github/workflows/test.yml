@@ -57,6 +57,46 @@ jobs:
             ~/.cache/dromedary/checks
           key: slices-${{ github.run_id }}-${{ github.run_attempt }}
 
+  # Five runs in a row give each slice its turn (tools/slices_test.py).
+  slices:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        lane: [0, 1, 2, 3, 4, 5, 6, 7, 8]
+    env:
+      DROM_CI: 1
+      LANE: ${{ matrix.lane }}
+    container:
+      image: debian:12
+      options: --init --shm-size 1g --privileged
+    steps:
+      - name: Install git, without which the checkout is no repository
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git procps
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: examples/frameworks/go/go.mod
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+      - run: ./dev slices --turn $((GITHUB_RUN_NUMBER * 9 + LANE))
+
   # qemu-user on an x86 host keeps the host's memory order, so only a real processor can show a missing barrier.
   arm:
     runs-on: ubuntu-24.04-arm

@@ -153,11 +153,19 @@ std::string_view text_charset(std::string_view bytes, std::string_view named) {
 }
 
 bool is_binary_data(std::string_view bytes, std::string_view charset) {
+  constexpr size_t kHeadBytes = 1024;
+  if (is_pdf(without_byte_order_mark(bytes))) return true;
+  // Programs in C end a text with NUL.
+  const std::string_view head =
+      bytes.substr(0, std::min(bytes.find_last_not_of('\0') + 1, kHeadBytes));
+  if (!head.contains('\0')) return false;
   const std::string name = ascii_lower(charset);
-  const bool is_wide =
-      !is_utf8_charset(name) &&
-      (name.starts_with("utf") || name.starts_with("ucs") || name.starts_with("unicode"));
-  return is_pdf(without_byte_order_mark(bytes)) || (!is_wide && bytes.contains('\0'));
+  const size_t unit = name.starts_with("utf-32")                                  ? 4
+                      : name.starts_with("utf-16") || name.starts_with("unicode") ? 2
+                                                                                  : 1;
+  for (size_t at = 0; at + unit <= head.size(); at += unit)
+    if (head.substr(at, unit).find_first_not_of('\0') == kNone) return true;
+  return false;
 }
 
 bool is_utf8_charset(std::string_view charset) {
@@ -200,7 +208,7 @@ Result<std::string> decode_text(std::string_view bytes, std::string_view named) 
 Result<std::string> encode_text(std::string_view text, std::string_view charset) {
   std::string declared(text);
   declare_charset(declared, charset);
-  if (is_utf8_charset(charset)) return declared;
+  if (is_among(ascii_lower(charset), {"utf-8", "utf8"})) return declared;
   if (!is_name(charset)) return unknown(charset);
   Converter converter(std::string(charset), "UTF-8");
   if (!converter.known()) return unknown(charset);

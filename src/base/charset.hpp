@@ -28,8 +28,13 @@ void declare_charset(std::string& text, std::string_view charset);
 
 // The charset of the byte order mark, else `named`, else that of the XML declaration, else UTF-8.
 std::string_view text_charset(std::string_view bytes, std::string_view named);
-// True for a PDF, and for bytes with a NUL character. No text has one, and each packed format does.
+// True for a PDF, and for bytes with a NUL character in their first kilobyte, as each packed format has.
 bool is_binary_data(std::string_view bytes, std::string_view charset);
+// True if they begin like two ASCII characters in UTF-16, which are valid UTF-8 too.
+inline bool looks_like_utf16(std::string_view bytes) {
+  return bytes.size() > 3 && !bytes[0] != !bytes[1] && !bytes[0] == !bytes[2] &&
+         !bytes[1] == !bytes[3];
+}
 
 // The text in text_charset(), without its byte order mark. If that changes a byte, an XML
 // declaration then says UTF-8. The result points into `bytes` or `buffer`. Errors are ErrorKind::data and name the line.

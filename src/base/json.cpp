@@ -4,6 +4,7 @@
 #include <boost/json/basic_parser_impl.hpp>
 #include <charconv>
 
+#include "base/charset.hpp"
 #include "base/json_reader.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
@@ -156,6 +157,10 @@ Result<Value> parse(std::string_view text, const JsonRules& rules) {
   Builder& builder = parser.handler();
   if (builder.has_duplicate)
     return syntax_error("the key '" + builder.duplicate + "' stands twice", text, used);
+  if (std::string buffer; ec)
+    if (const Result<std::string_view> letters = decode_text(text, "", buffer); !letters)
+      return Error(ErrorKind::data, "not valid JSON: " + letters.error().what,
+                   letters.error().hint);
   if (ec == json::error::incomplete)
     return syntax_error("the text ends too early", text, text.size());
   if (ec == json::error::too_deep)

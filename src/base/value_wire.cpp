@@ -79,7 +79,12 @@ struct Reader {
       case Kind::real: return std::bit_cast<double>(number());
       case Kind::decimal: return Decimal{text()};
       case Kind::text: return text();
-      case Kind::bytes: return number() ? Bytes::received(Bytes(text())) : Bytes(text());
+      case Kind::bytes: {
+        const uint64_t origin = number();
+        return origin == 0   ? Bytes(text())
+               : origin == 1 ? Bytes::received(Bytes(text()))
+                             : Bytes::labelled(Bytes(text()));
+      }
       case Kind::time: return WallTime(microseconds(static_cast<int64_t>(number())));
       case Kind::list: {
         List out;
@@ -124,7 +129,9 @@ void append_wire(std::string& out, const Value& value) {
     case Kind::integer: return put(out, *value.as_int());
     case Kind::real: return put(out, std::bit_cast<uint64_t>(*value.as_real()));
     case Kind::decimal: return put(out, value.as_decimal()->digits);
-    case Kind::bytes: put(out, value.as_bytes()->is_received()); [[fallthrough]];
+    case Kind::bytes:  // release 0.5.0 reads 2 as 1
+      put(out, value.as_bytes()->label() ? 2 : value.as_bytes()->is_received() ? 1 : 0);
+      [[fallthrough]];
     case Kind::text: return put(out, value.raw());
     case Kind::time: return put(out, value.as_time()->time_since_epoch().count());
     case Kind::list:

@@ -5,6 +5,7 @@
 #include "base/base64.hpp"
 #include "base/hex.hpp"
 #include "base/text.hpp"
+#include "base/unicode_escape.hpp"
 #include "base/utf8.hpp"
 #include "config/properties.hpp"
 #include "config/secrets.hpp"
@@ -44,14 +45,10 @@ size_t read_form_escape(std::string_view text, std::string& out) {
 
 size_t read_backslash(std::string_view text, std::string& out) {
   if (text.size() < 2 || text[0] != '\\') return 0;
-  const auto unit = [&](size_t at) {
-    const bool fits = text.size() >= at + 6 && text.substr(at, 2) == "\\u";
-    return fits ? number_in(text.substr(at + 2, 4), 16) : 0;
-  };
-  if (const uint32_t high = unit(0)) {
-    const bool pair = high >> 10U == 0x36 && unit(6) >> 10U == 0x37;
-    append_utf8(out, pair ? 0x10000 + ((high & 0x3FFU) << 10U) + (unit(6) & 0x3FFU) : high);
-    return pair ? 12 : 6;
+  std::string_view rest = text;
+  if (const std::optional<uint32_t> code = take_unicode_escape(rest)) {
+    append_utf8(out, *code);
+    return text.size() - rest.size();
   }
   const size_t letter = std::string_view("nrt").find(text[1]);
   out += letter == kNone ? text[1] : "\n\r\t"[letter];

@@ -1,6 +1,7 @@
 #include <charconv>
 
 #include "base/text.hpp"
+#include "base/unicode_escape.hpp"
 #include "base/utf8.hpp"
 #include "config/false_space.hpp"
 #include "config/properties.hpp"
@@ -62,7 +63,7 @@ class Lines {
 };
 
 // Reads one escape at text[at] == '\\'; moves `at` past it. False: a broken \uXXXX.
-bool read_escape(std::string_view text, size_t& at, std::string& out, uint32_t& high_surrogate) {
+bool read_escape(std::string_view text, size_t& at, std::string& out) {
   const char letter = at + 1 < text.size() ? text[at + 1] : '\\';
   at += 2;
   switch (letter) {
@@ -73,29 +74,18 @@ bool read_escape(std::string_view text, size_t& at, std::string& out, uint32_t& 
     case 'u': break;
     default: out += letter; return true;
   }
-  const std::string_view hex = text.substr(std::min(at, text.size()), 4);
-  uint32_t code = 0;
-  const auto [end, error] = std::from_chars(hex.data(), hex.data() + hex.size(), code, 16);
-  if (hex.size() != 4 || error != std::errc() || end != hex.data() + 4) return false;
-  at += 4;
-  // A surrogate pair.
-  if (code >= 0xD800 && code < 0xDC00) {
-    high_surrogate = code;
-    return true;
-  }
-  if (high_surrogate != 0 && code >= 0xDC00 && code < 0xE000)
-    code = 0x10000 + ((high_surrogate - 0xD800) << 10U) + (code - 0xDC00);
-  high_surrogate = 0;
-  append_utf8(out, code);
-  return true;
+  std::string_view rest = text.substr(at - 2);
+  const std::optional<uint32_t> code = take_unicode_escape(rest);
+  if (code) append_utf8(out, *code);
+  at = text.size() - rest.size();
+  return code.has_value();
 }
 
 bool unescape(std::string_view text, std::string& out) {
-  uint32_t high_surrogate = 0;
   for (size_t at = 0; at < text.size();) {
     if (text[at] != '\\') {
       out += text[at++];
-    } else if (!read_escape(text, at, out, high_surrogate)) {
+    } else if (!read_escape(text, at, out)) {
       return false;
     }
   }

@@ -251,10 +251,12 @@ Result<Operand> pad(const Call& c) {
 }
 
 Result<Operand> contains(const Call& c) {
-  const Result<Operand> whole = c.size() > 1 ? c.value(0) : c.value_or_body(1);
+  Result<Operand> whole = c.size() > 1 ? c.value(0) : c.value_or_body(1);
   if (!whole) return whole.error();
-  const Result<Operand> part = c.value(c.size() - 1);
+  Result<Operand> part = c.value(c.size() - 1);
   if (!part) return part.error();
+  if (Result<void> done = c.frame().decode_compared(*whole, *part); !done)
+    return std::move(done.error());
   return Operand(Value(contains_value(whole->get(), part->get(), true)));
 }
 

@@ -6,17 +6,9 @@
 #include "drom/base/json.hpp"
 #include "expr/basic_nodes.hpp"
 #include "expr/parser.hpp"
-#include "model/body_text.hpp"
 
 namespace drom::expr {
 namespace {
-
-Result<Operand> field_of(const Node& node, Frame& frame) {
-  Result<Operand> out = node.evaluate(frame);
-  if (out && out->get().is_bytes())
-    if (Result<void> fine = check_labelled(out->get()); !fine) out = std::move(fine.error());
-  return out;
-}
 
 class ListNode final : public Node {
  public:
@@ -25,7 +17,7 @@ class ListNode final : public Node {
     List out;
     out.reserve(items_.size());
     for (const NodePtr& item : items_) {
-      Result<Operand> value = field_of(*item, frame);
+      Result<Operand> value = item->evaluate(frame);
       if (!value) return value;
       out.push_back(std::move(*value).take());
     }
@@ -44,7 +36,7 @@ class ObjectNode final : public Node {
   Result<Operand> evaluate(Frame& frame) const override {
     Object out;
     for (size_t i = 0; i < names_.size(); ++i) {
-      Result<Operand> value = field_of(*values_[i], frame);
+      Result<Operand> value = values_[i]->evaluate(frame);
       if (!value) return value;
       out.append(names_[i], std::move(*value).take());
     }

@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "base/unicode_escape.hpp"
 #include "base/utf8.hpp"
 #include "expr/scan.hpp"
 #include "expr/suggest.hpp"
@@ -23,26 +24,6 @@ constexpr FunctionName kFunctions[] = {
     {"concat", JsonFunction::concat}};
 
 bool is_path_name(char c) { return is_name_char(c) || (c & 0x80) || c == '$' || c == '@'; }
-
-// Reads \uXXXX, or a surrogate pair of two. Returns the number of bytes, or 0.
-size_t append_unicode_escape(std::string_view text, std::string& out) {
-  const auto unit = [&](size_t at) -> std::optional<uint32_t> {
-    if (text.size() < at + 6 || text.substr(at, 2) != "\\u") return std::nullopt;
-    uint32_t code = 0;
-    const char* const end = text.data() + at + 6;
-    return std::from_chars(end - 4, end, code, 16).ptr == end ? std::optional(code) : std::nullopt;
-  };
-  const std::optional<uint32_t> first = unit(0);
-  if (!first) return 0;
-  if ((*first & 0xF800) != 0xD800) {
-    append_utf8(out, *first);
-    return 6;
-  }
-  const uint32_t second = unit(6).value_or(0);
-  if (*first >= 0xDC00 || (second & 0xFC00) != 0xDC00) return 0;
-  append_utf8(out, 0x10000 + ((*first & 0x3FF) << 10) + (second & 0x3FF));
-  return 12;
-}
 
 }  // namespace
 
@@ -240,10 +221,12 @@ bool JsonPathParser::parse_escape(std::string& out) {
     case '\\':
     case '/': out += c; break;
     case 'u': {
-      const size_t size = append_unicode_escape(text_.substr(at_ - 1), out);
-      if (size == 0)
+      std::string_view rest = text_.substr(at_ - 1);
+      const std::optional<uint32_t> code = take_unicode_escape(rest);
+      if (!code)
         return fail("the escape names no character", "write \\u00e9, or a pair: \\ud83d\\ude00");
-      at_ += size - 2;
+      append_utf8(out, *code);
+      at_ = text_.size() - rest.size() - 1;
       break;
     }
     default: return fail("the escape is unknown", "use \\n \\t \\r \\' \\\" \\\\ or \\u00e9");

@@ -20,11 +20,12 @@ struct Method {
   // A common name of a field: `.count` of an object without that field is null, not this method.
   bool like_a_field = false;
 
-  // It gives the right result also for bytes that are no text.
-  bool takes_bytes() const {
-    return is_among(name, {"length", "size", "count", "isEmpty", "getBytes", "toBytes", "equals",
-                           "startsWith", "class", "getClass"});
+  // It needs no text, whatever the bytes.
+  bool counts_bytes() const {
+    return is_among(
+        name, {"length", "size", "count", "isEmpty", "getBytes", "toBytes", "class", "getClass"});
   }
+  bool compares_bytes() const { return name == "equals" || name == "startsWith"; }
 };
 
 // Null when there is no method of that name.

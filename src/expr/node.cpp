@@ -51,4 +51,11 @@ Result<void> Frame::decode(Operand& bytes) const {
   return {};
 }
 
+Result<void> Frame::decode_compared(Operand& a, Operand& b) const {
+  Operand& bytes = a->is_bytes() ? a : b;
+  const Value& other = (a->is_bytes() ? b : a).get();
+  const bool needs_text = other.is_text() && !other.raw().empty() && is_undecoded_text(bytes.get());
+  return needs_text ? decode(bytes) : Result<void>();
+}
+
 }  // namespace drom::expr

@@ -76,6 +76,8 @@ struct Frame {
   // Replaces bytes that need decoding by their text. Those that have none are an error, unless the
   // result is only shown.
   [[gnu::cold]] Result<void> decode(Operand& bytes) const;
+  // The same for one of two values, if the other is a text that is not empty.
+  Result<void> decode_compared(Operand& a, Operand& b) const;
   // "the key", if the expression computes one; else null.
   const char* identifier() const {
     return root.expression ? root.expression->written_as.identifier : nullptr;

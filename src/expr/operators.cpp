@@ -117,10 +117,13 @@ class Comparison final : public Node {
   }
 
   Result<bool> test(Frame& frame) const override {
-    const Result<Operand> left = left_->evaluate(frame);
+    Result<Operand> left = left_->evaluate(frame);
     if (!left) return left.error();
-    const Result<Operand> right = right_->evaluate(frame);
+    Result<Operand> right = right_->evaluate(frame);
     if (!right) return right.error();
+    if (left->get().is_bytes() || right->get().is_bytes())
+      if (Result<void> done = frame.decode_compared(*left, *right); !done)
+        return std::move(done.error());
     Result<bool> answer = decide(frame, left->get(), right->get());
     if (!answer) return answer;
     return *answer != name_.negated;

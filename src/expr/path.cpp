@@ -175,7 +175,8 @@ class Follower {
       if (!argument) return argument;
       arguments.push_back(std::move(*argument).take());
     }
-    if (value_->is_bytes() && !method.takes_bytes() && needs_decoding(value_.get()))
+    if (value_->is_bytes() && !method.counts_bytes() &&
+        (method.compares_bytes() ? is_undecoded_text(value_.get()) : needs_decoding(value_.get())))
       if (Result<void> done = frame_.decode(value_); !done) return std::move(done.error());
     Result<Value> out = method.call(value_.get(), arguments);
     if (!out) return std::move(out.error());

@@ -1,14 +1,33 @@
 #include "expr/regex_syntax.hpp"
 
+#include <unictype.h>
+
 #include <algorithm>
-#include <charconv>
 #include <optional>
+#include <span>
 #include <vector>
 
+#include "base/text.hpp"
+#include "base/unicode_escape.hpp"
 #include "base/utf8.hpp"
 
 namespace drom::expr {
 namespace {
+
+// Java ignores case, blanks and underscores in the name of a block, and knows an older one of Greek.
+const uc_block_t* block_named(std::string_view name) {
+  const auto bare = [](std::string_view text) {
+    std::string out = ascii_lower(text);
+    std::erase_if(out, [](char c) { return c == ' ' || c == '_' || c == '-'; });
+    return out == "greek" ? "greekandcoptic" : out;
+  };
+  const uc_block_t* blocks = nullptr;
+  size_t count = 0;
+  uc_all_blocks(&blocks, &count);
+  for (const uc_block_t& block : std::span(blocks, count))
+    if (bare(block.name) == bare(name)) return &block;
+  return nullptr;
+}
 
 struct NamedClass {
   std::string_view java;
@@ -158,22 +177,10 @@ class Translator {
 
   // Reads four hex digits and combines surrogate pairs.
   std::optional<uint32_t> unicode_escape() {
-    const auto half = [&](size_t at) -> std::optional<uint32_t> {
-      uint32_t out = 0;
-      const std::string_view digits = text_.substr(std::min(at, text_.size()), 4);
-      const char* const last = digits.data() + digits.size();
-      if (digits.size() != 4 || std::from_chars(digits.data(), last, out, 16).ptr != last)
-        return std::nullopt;
-      return out;
-    };
-    const auto first = half(at_);
-    if (!first) return std::nullopt;
-    at_ += 4;
-    if (*first < 0xD800 || *first > 0xDBFF || text_.substr(at_, 2) != "\\u") return first;
-    const auto second = half(at_ + 2);
-    if (!second || *second < 0xDC00 || *second > 0xDFFF) return first;
-    at_ += 6;
-    return 0x10000 + ((*first - 0xD800) << 10U) + (*second - 0xDC00);
+    std::string_view rest = text_.substr(at_ - 2);
+    const std::optional<uint32_t> code = take_unicode_escape(rest);
+    if (code) at_ = text_.size() - rest.size();
+    return code;
   }
 
   // \pL, \p{Lu}, \p{Alpha}, \p{IsLatin}, \p{script=Latin}; at_ is after the `p`.
@@ -195,9 +202,13 @@ class Translator {
           std::string("[:") + (negated ? "^" : "") + std::string(known.pcre) + ":]";
       return in_set ? posix : "[" + posix + "]";
     }
-    if (name == "InBasicLatin" || name == "InBASIC_LATIN")
-      return in_set ? (negated ? "[:^ascii:]" : "[:ascii:]")
-                    : (negated ? "[[:^ascii:]]" : "[[:ascii:]]");
+    if (const uc_block_t* const block =
+            name.starts_with("In") ? block_named(name.substr(2)) : nullptr) {
+      std::string ranges = negated ? "" : hex_escape(block->start) + "-" + hex_escape(block->end);
+      if (negated && block->start > 0) ranges += "\\x{0}-" + hex_escape(block->start - 1);
+      if (negated) ranges += hex_escape(block->end + 1) + "-\\x{10ffff}";
+      return in_set ? ranges : "[" + ranges + "]";
+    }
     if (name.starts_with("Is")) name.remove_prefix(2);
     if (const size_t equals = name.find('='); equals != std::string_view::npos)
       name.remove_prefix(equals + 1);

@@ -42,6 +42,8 @@ TEST(Regex, WorksOnCharacters) {
   EXPECT_EQ(replace(".", "é😀a", "x"), "xxx");
   EXPECT_EQ(replace("[éè]", "à la carte", "e"), "à la carte");
   EXPECT_EQ(replace("\\w", "aé", "x"), "xé");
+  EXPECT_EQ(replace("\\p{InCombiningDiacriticalMarks}|[\\p{InGREEK}]", "e\u0301Ωя", ""), "eя");
+  EXPECT_EQ(replace("\\P{InCyrillic}", "aя日", ""), "я");
   EXPECT_EQ(replace(".", "a\xFF", "x"), "failed: line 1: the text is not UTF-8");
 }
 

@@ -6,7 +6,7 @@ namespace drom::file {
 
 ReadText read_body(std::string bytes, const std::string& charset) {
   const std::string set(text_charset(bytes, charset));
-  if (is_binary_data(bytes, set) && is_utf8_charset(set))
+  if (is_binary_data(bytes, set) && is_utf8_charset(set) && !looks_like_utf16(bytes))
     return {Bytes::received(Bytes(std::move(bytes))), {}};
   ReadText out{received_text(Bytes(std::move(bytes)), set), {}};
   if (charset.empty() || is_binary_data(out.body.raw(), set)) return out;
@@ -22,8 +22,9 @@ ReadText read_body(std::string bytes, const std::string& charset) {
 
 Result<Bytes> bytes_of(const Value& body, const std::string& charset) {
   const Bytes* const bytes = body.as_bytes();
-  if (bytes && (charset.empty() || !bytes->is_received() ||
-                (!bytes->encoded() && is_binary_data(bytes->view(), bytes->label().value_or("")))))
+  if (bytes && (charset.empty() || !bytes->is_received())) return *bytes;
+  if (bytes && !bytes->encoded() && !is_undecoded_text(body) &&
+      is_binary_data(bytes->view(), bytes->label().value_or("")))
     return *bytes;
   std::string buffer;
   const Result<std::string_view> read = bytes ? text_to_parse(body, buffer) : std::string_view();

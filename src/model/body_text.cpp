@@ -10,6 +10,13 @@ Result<std::string_view> text_to_parse(const Value& value, std::string& buffer) 
   return decode_text(bytes->view(), bytes->label().value_or(""), buffer);
 }
 
+bool is_undecoded_text(const Value& value) {
+  if (!needs_decoding(value) || !value.as_bytes()->is_received()) return false;
+  const std::string_view bytes = value.raw();
+  const std::string_view label = value.as_bytes()->label().value_or("");
+  return !is_binary_data(bytes, text_charset(bytes, label)) || looks_like_utf16(bytes);
+}
+
 Result<void> check_labelled(const Value& value) {
   if (!value.is_bytes() || !value.as_bytes()->label() || !needs_decoding(value)) return {};
   std::string buffer;
@@ -24,8 +31,7 @@ Bytes received_text(Bytes bytes, std::string_view charset, std::string_view labe
   if (is_utf8_charset(charset) && is_utf8_charset(text_charset(bytes.view(), "")))
     return Bytes::labelled(std::move(bytes));
   if (!is_binary_data(bytes.view(), charset))
-    if (Result<std::string> text = decode_text(bytes.view(), charset);
-        text && !text->contains('\0'))
+    if (Result<std::string> text = decode_text(bytes.view(), charset))
       return Bytes::received(std::move(bytes), std::string(label.empty() ? charset : label),
                              std::move(*text));
   return Bytes::labelled(std::move(bytes), charset);

@@ -18,8 +18,11 @@ Result<std::string_view> text_to_parse(const Value& value, std::string& buffer);
 inline bool needs_decoding(const Value& value) {
   const Bytes* const bytes = value.as_bytes();
   return bytes && !bytes->encoded() &&
-         (!bytes->label().value_or("").empty() || find_invalid_utf8(bytes->view()) != kNone);
+         (!bytes->label().value_or("").empty() || find_invalid_utf8(bytes->view()) != kNone ||
+          (bytes->is_received() && looks_like_utf16(bytes->view())));
 }
+// The same, but not for binary data, which can be compared and cut as it is.
+bool is_undecoded_text(const Value& value);
 // For formats that write bytes in base64: an error if the bytes are said to be a text, and are none.
 Result<void> check_labelled(const Value& value);
 

@@ -63,6 +63,11 @@ bool is_textual(std::string_view type) {
          (name.size() > 4 && iequals(name.substr(name.size() - 4), "+xml"));
 }
 
+bool is_wide(const std::string& charset) {
+  const Result<std::string> letter = encode_text("a", charset);
+  return letter && *letter != "a";
+}
+
 void say_utf8(std::string& type) {
   if (const std::optional<Parameter> charset = find_parameter(type, "charset"))
     type.erase(charset->begin, charset->end - charset->begin);
@@ -120,7 +125,7 @@ std::optional<Value> fit_charset(const Value& body, std::string& content_type) {
     if (sent) return Value(Bytes(std::move(*sent)));
   }
   const bool is_right = charset.empty() || iequals(charset, "utf-8") || iequals(charset, "utf8");
-  if (!is_right && !is_ascii(body.letters())) say_utf8(content_type);
+  if (!is_right && (!is_ascii(body.letters()) || is_wide(charset))) say_utf8(content_type);
   return encoded ? std::optional(Value(encoded->letters)) : std::nullopt;
 }
 

@@ -88,6 +88,8 @@ TEST(FitCharset, EncodesATextAsItsTypeSays) {
 TEST(FitCharset, CorrectsTheTypeWhereItCannotBeRight) {
   EXPECT_EQ(sent(Value("5 €"), "text/plain; charset=ISO-8859-1; format=flowed"),
             "5 €|text/plain; format=flowed; charset=utf-8");
+  EXPECT_EQ(sent(Value("1"), "application/json; charset=UTF-16LE"),
+            "1|application/json; charset=utf-8");
   EXPECT_EQ(sent(Value("ü"), "text/plain; charset=us-ascii"), "ü|text/plain; charset=utf-8");
   EXPECT_EQ(sent(Value("ü"), "text/plain; charset=klingon"), "ü|text/plain; charset=utf-8");
   EXPECT_EQ(sent(Value("\"ü\""), "application/json; charset=ISO-8859-1"),

@@ -26,6 +26,10 @@ READERS = {
     "json-template": [{"setBody": {"json": {"a": "${body}"}}}, {"setBody": {"simple": "${body[a]}"}}, {"marshal": {"json": {}}}],
     "json-format": [{"marshal": {"json": {}}}],
     "json-function": [{"setBody": {"simple": "${toJson(${body})}"}}],
+    "mustache": [{"to": "mustache:body.txt?escapeHtml=false"}],
+    "compared": [{"filter": {"simple": "${body} !contains 'ÿ'", "steps": [{"log": "kept"}]}}],
+    "searched": [{"filter": {"simple": "${contains('ÿ')}", "steps": [{"log": "found"}]}}],
+    "json-lua": [{"setBody": {"lua": "return json.encode({body}):sub(2, -2)"}}],
     "csv": [{"unmarshal": {"csv": {}}}, {"setBody": {"simple": "${body[0][0]}"}}],
     "split": [{"split": {"simple": "${body}", "steps": [{"setVariable": {"name": "global:part", "simple": "${body}"}}]}},
               {"setBody": {"simple": "${variable.global:part}"}}],
@@ -40,6 +44,9 @@ class Requests(unittest.TestCase):
     def setUpClass(cls):
         data = cls.enterClassContext(data_folder())
         routes = {name: [*steps, AS_UTF8] for name, steps in READERS.items()} | OF_BYTES
+        routes["field"] = [{"to": "mustache:field.txt?escapeHtml=false"}]
+        for name, text in ("body.txt", "{{body}}"), ("field.txt", "{{body.name}}"):
+            pathlib.Path(data, name).write_text(text)
         file = pathlib.Path(data, "routes.yaml")
         file.write_text(json.dumps([{"from": {"uri": f"platform-http:/{name}", "steps": steps}} for name, steps in routes.items()],
                                    indent=1))
@@ -65,6 +72,13 @@ class Requests(unittest.TestCase):
             for charset in SAMPLES.keys() - {"UTF-8"}:
                 with self.subTest(name, charset=charset):
                     self.assertGreaterEqual(self.post(name, SAMPLES[charset].encode(charset), "text/plain")[0], 400)
+            with self.subTest(name, charset="ASCII in UTF-16"):
+                self.assertGreaterEqual(self.post(name, "plain".encode("utf-16le"), "text/plain")[0], 400)
+
+    def test_a_template_reads_no_field_of_what_is_no_json(self):
+        self.assertEqual(self.post("field", '{"name":"Zoë"}'.encode(), "application/json"), (200, "Zoë".encode()))
+        for body in b'{"name":"Zo\xeb"}', b'{"name":"Zoe",', '{"name":"Zoe"}'.encode("utf-16le"):
+            self.assertGreaterEqual(self.post("field", body, "application/json")[0], 400, body)
 
     def test_bytes_that_are_only_passed_on_or_signed_need_no_charset(self):
         for charset, text in SAMPLES.items():

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "expr/guess.hpp"
@@ -68,17 +69,6 @@ std::string hex(std::string_view raw) {
   return out;
 }
 
-std::optional<std::string> unhex(std::string_view digits) {
-  std::string out;
-  for (; digits.size() >= 2; digits.remove_prefix(2)) {
-    uint8_t byte = 0;
-    const char* const first = &digits.front();
-    if (std::from_chars(first, first + 2, byte, 16).ptr != first + 2) break;
-    out += static_cast<char>(byte);
-  }
-  return digits.empty() ? std::optional(out) : std::nullopt;
-}
-
 // A broker that cannot decode a string closes the connection.
 std::string valid_text(std::string text) {
   if (find_invalid_utf8(text) == std::string::npos) return text;
@@ -88,9 +78,9 @@ std::string valid_text(std::string text) {
 Data id_data(const std::string& text, const PeerTraits& peer) {
   if (text.starts_with(kBareId)) return Data::string(text.substr(kBareId.size()));
   if (text.starts_with(kBinaryId))
-    if (const auto raw = unhex(text.substr(kBinaryId.size()))) return Data::binary(*raw);
+    if (const auto raw = from_hex(text.substr(kBinaryId.size()))) return Data::binary(*raw);
   if (peer.typed_ids && text.starts_with(kUuidId)) {
-    const auto raw = unhex(replaced(text.substr(kUuidId.size()), "-", ""));
+    const auto raw = from_hex(replaced(text.substr(kUuidId.size()), "-", ""));
     if (raw && raw->size() == 16) return Data::uuid(*raw);
   }
   uint64_t number = 0;

@@ -94,6 +94,10 @@ TEST(FileText, IsReadInTheCharsetThatIsNamed) {
 
 TEST(FileText, IsNeverWrittenWithALetterThatTheCharsetLacks) {
   EXPECT_EQ(written(Value("5 €"), "iso-8859-1").find("error: "), 0u);
+  EXPECT_TRUE(written(Value("é"), "US-ASCII").starts_with("error: "));
+  EXPECT_EQ(written(read_body("caf\xE9\0"s, "windows-1252").body, "utf-8"), "café\0"s);
+  EXPECT_TRUE(written(read_body("a\0b\0"s, "").body, "utf-8").starts_with("error: "));
+  EXPECT_FALSE(read_body("PK\x03\x04\x14\0\0\0\x08\xD8!"s, "utf-16le").error);
   EXPECT_EQ(written(Value(5), "utf-16le"), "5\0"s);
 }
 

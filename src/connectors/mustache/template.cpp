@@ -74,15 +74,38 @@ struct Rendering {
     if (status) status = guessed(eval, rule, what, cure);
   }
 
+  // A body that is no JSON would make all its fields look absent.
+  Value read(const std::string& name) {
+    Value value = find(name);
+    std::string buffer;
+    const Value& body = *member(scopes.front(), "body");
+    const bool in_body =
+        name.starts_with("body.") || (scopes.back()->raw() == body.raw() &&
+                                      !member(scopes.front(), name.substr(0, name.find('.'))));
+    if (value.is_null() && in_body && !body.raw().empty() && status) {
+      const Result<std::string_view> text = text_to_parse(body, buffer);
+      if (!text) status = text.error();
+      report(Guess::no_object,
+             "'" + name + "' in the template reads a field of a body that is no JSON",
+             "unmarshal the body first, which also names a fault in it");
+    }
+    return value;
+  }
+
   // A missing field is no guess, but a name that no message can have is.
   std::string text_of(const std::string& name) {
-    const Value value = find(name);
+    const Value value = read(name);
     const auto needs_escape = [](unsigned char c) { return c < ' ' || c == '"' || c == '\\'; };
     if (in_json_string && std::ranges::any_of(value.letters(), needs_escape))
       report(
           expr::kUnescaped,
           "'" + name + "' has a quote, a backslash or a line break, which is not escaped for JSON",
           "build JSON with `setBody` and `json:` in place of a template");
+    if (std::string buffer; needs_decoding(value)) {
+      const Result<std::string_view> text = text_to_parse(value, buffer);
+      if (!text && status) status = text.error();
+      return text ? std::string(*text) : "";
+    }
     if (!value.is_null()) return value.to_text();
     const std::string first = name.substr(0, name.find('.'));
     const std::string owner = name.substr(0, name.rfind('.'));
@@ -107,7 +130,7 @@ struct Rendering {
   }
 
   Value condition_of(const std::string& name) {
-    Value value = find(name);
+    Value value = read(name);
     if (iequals(value.raw(), "false"))
       report(Guess::no_boolean,
              "the section '" + name +

@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "codec/jackson.hpp"
 #include "config/first_mistakes.hpp"
 #include "config/identifiers.hpp"
 #include "config/option_value.hpp"
 #include "eip/send/written_targets.hpp"
 #include "expr/variables.hpp"
+#include "model/body_text.hpp"
 #include "spi/attachments/call_headers.hpp"
 #include "spi/attachments/postponed.hpp"
 #include "spi/steering.hpp"
@@ -20,6 +22,10 @@ namespace {
 // Where a value goes. `name` is unused by the body.
 struct ToBody {
   static void put(Exchange& exchange, std::string_view, Value&& value, const EvalScope&) {
+    // A target would write a text of the former body that cannot be decoded in base64.
+    if ((value.is_object() || value.is_list()) && !check_labelled(exchange.message.body))
+      if (Result<void> fine = codec::check_writable(value); !fine)
+        return exchange.fail(std::move(fine.error()));
     exchange.message.body = std::move(value);
     exchange.message.stream.reset();
   }

@@ -211,10 +211,10 @@ class Split final : public AsyncProcessor {
 
   // Binary data is cut as it is, and all other bytes as a text.
   static Result<void> decode(Value& value) {
-    const Bytes* const bytes = value.as_bytes();
-    if (!bytes || bytes->encoded() || !bytes->is_received()) return {};
-    if (!bytes->label() && is_binary_data(bytes->view(), text_charset(bytes->view(), "")))
+    const bool is_raw = value.is_bytes() && !value.as_bytes()->encoded();
+    if (!is_raw || (!is_undecoded_text(value) && is_utf8_charset(text_charset(value.raw(), ""))))
       return {};
+    if (!value.as_bytes()->is_received()) return {};
     std::string buffer;
     const Result<std::string_view> text = text_to_parse(value, buffer);
     if (!text) return text.error();

@@ -1,17 +1,12 @@
 #include "formats/schema_registry/schema_id.hpp"
 
-#include <cctype>
-
-#include "base/letter_case.hpp"
+#include "base/hex.hpp"
 
 namespace drom::schema_registry {
 namespace {
 
-constexpr std::string_view kDigits = "0123456789abcdef";
 constexpr size_t kGuidSize = 16;
 constexpr int kNestingMax = 64;
-
-std::string hex(uint8_t byte) { return {kDigits[byte >> 4], kDigits[byte & 15]}; }
 
 // A zigzag varint of up to four bytes.
 std::optional<int> take_number(std::string_view& bytes) {
@@ -36,7 +31,7 @@ Result<std::string_view> take_id(std::string_view& bytes) {
   const char* const hint = "it was written without a schema registry, or has lost its headers";
   if (!bytes.empty() && static_cast<uint8_t>(bytes[0]) > 1)
     return Error(ErrorKind::data,
-                 "the record begins with the byte 0x" + hex(bytes[0]) +
+                 "the record begins with the byte 0x" + to_hex(bytes.substr(0, 1)) +
                      "; expected the magic byte 0x00 or 0x01 of a schema id",
                  hint);
   const size_t size = 1 + (bytes.starts_with('\1') ? kGuidSize : 4);
@@ -54,8 +49,7 @@ std::string path_of(std::string_view id) {
     for (const char byte : id) number = number << 8 | static_cast<uint8_t>(byte);
     return "/schemas/ids/" + std::to_string(number);
   }
-  std::string guid;
-  for (const char byte : id.substr(1)) guid += hex(byte);
+  std::string guid = to_hex(id.substr(1));
   for (const size_t at : {20, 16, 12, 8}) guid.insert(at, "-");
   return "/schemas/guids/" + guid;
 }
@@ -67,16 +61,10 @@ std::string number_id(uint32_t number) {
 }
 
 std::string guid_id(std::string_view guid) {
-  std::string out(1, '\1');
-  size_t count = 0;
-  for (const unsigned char letter : guid) {
-    if (letter == '-') continue;
-    const size_t digit = kDigits.find(small_letter(letter));
-    if (digit == std::string_view::npos) return {};
-    if (count++ % 2 == 0) out += '\0';
-    out.back() = static_cast<char>(out.back() << 4 | digit);
-  }
-  return count == 2 * kGuidSize ? out : "";
+  std::string digits(guid);
+  std::erase(digits, '-');
+  const std::string bytes = from_hex(digits).value_or("");
+  return bytes.size() == kGuidSize ? '\1' + bytes : "";
 }
 
 Result<Position> take_position(std::string_view& bytes) {

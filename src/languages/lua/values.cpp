@@ -221,8 +221,14 @@ Result<Value> read(lua_State* state, const Value* before, size_t depth) {
     case LUA_TSTRING: {
       const std::string_view text = text_at(state, -1);
       const auto& strings = StateOwner::of(state).strings;
-      if (const auto known = strings.find(text); known != strings.end()) return known->second;
-      return text_or_bytes(text);
+      const auto known = strings.find(text);
+      Value out = known != strings.end() ? known->second : text_or_bytes(text);
+      // In a document it would be written in base64.
+      if (depth == 0 || !out.is_bytes()) return out;
+      if (Result<void> fine = check_labelled(out); !fine) return std::move(fine.error());
+      if (known != strings.end() || is_binary_data(text, "")) return out;
+      return Error(ErrorKind::data, "lua: a string in a table is not UTF-8",
+                   "sub() counts bytes; cut a text at utf8.offset(text, n)");
     }
     case LUA_TUSERDATA:
       lua_getiuservalue(state, -1, 1);

@@ -1,5 +1,6 @@
 #include "rt/files/file_name.hpp"
 #include "base/text.hpp"
+#include "expr/text_case.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -18,24 +19,19 @@ Error refused(std::string_view name, std::string_view why) {
                "file names are relative to the directory of the endpoint and stay below it");
 }
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-
 // One folder or file name against one part of a pattern; iterative, so that no input is slow.
-bool part_matches(std::string_view pattern, std::string_view text, bool case_sensitive) {
+bool part_matches(std::string_view pattern, std::string_view text) {
+  const auto after = [text](size_t at) { return at + character_offset(text.substr(at), 1); };
   size_t p = 0, t = 0, star = std::string_view::npos, mark = 0;
   while (t < text.size()) {
-    const auto same = [&] {
-      return case_sensitive ? pattern[p] == text[t] : lower(pattern[p]) == lower(text[t]);
-    };
     if (p < pattern.size() && pattern[p] == '*') {
       star = p++;
       mark = t;
-    } else if (p < pattern.size() && (pattern[p] == '?' || same())) {
-      ++p;
-      ++t;
+    } else if (p < pattern.size() && (pattern[p] == '?' || pattern[p] == text[t])) {
+      t = pattern[p++] == '?' ? after(t) : t + 1;
     } else if (star != std::string_view::npos) {
       p = star + 1;
-      t = ++mark;
+      t = mark = after(mark);
     } else {
       return false;
     }
@@ -102,6 +98,7 @@ std::string joined(std::string_view folder, std::string_view name) {
 }
 
 bool ant_matches(std::string_view pattern, std::string_view name, bool case_sensitive) {
+  if (!case_sensitive) return ant_matches(expr::fold_case(pattern), expr::fold_case(name), true);
   const std::vector<std::string_view> p = parts_of(pattern), n = parts_of(name);
   // reach[j]: the pattern parts so far match the first j name parts. Cost: parts times parts.
   std::vector<bool> reach(n.size() + 1);
@@ -112,8 +109,7 @@ bool ant_matches(std::string_view pattern, std::string_view name, bool case_sens
       bool any = false;
       for (size_t j = 0; j <= n.size(); ++j) next[j] = any = any || reach[j];
     } else {
-      for (size_t j = 0; j < n.size(); ++j)
-        next[j + 1] = reach[j] && part_matches(part, n[j], case_sensitive);
+      for (size_t j = 0; j < n.size(); ++j) next[j + 1] = reach[j] && part_matches(part, n[j]);
     }
     reach = std::move(next);
   }

@@ -37,6 +37,9 @@ TEST(FileNames, AreTakenApart) {
 
 TEST(AntMatches, KnowsItsThreeSigns) {
   EXPECT_TRUE(ant_matches("*.csv", "a.csv", true));
+  EXPECT_TRUE(ant_matches("?.csv", "é.csv", true));
+  EXPECT_FALSE(ant_matches("*??.csv", "é.csv", true));
+  EXPECT_TRUE(ant_matches("mü*", "MÜLLER", false));
   EXPECT_FALSE(ant_matches("*.csv", "sub/a.csv", true));
   EXPECT_TRUE(ant_matches("**/*.csv", "a.csv", true));
   EXPECT_TRUE(ant_matches("**/*.csv", "x/y/a.csv", true));

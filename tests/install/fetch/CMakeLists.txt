@@ -1,6 +1,7 @@
 # A user's project that builds the library as a part of itself. MAIN is its one source file.
 cmake_minimum_required(VERSION 4.4)
 project(fetching_consumer LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 enable_testing()
 
 include(FetchContent)

@@ -49,7 +49,7 @@ class LazyLibraries(unittest.TestCase):
         done = self.validate(ROUTE % "log:a", LD_DEBUG="libs")
         self.assertEqual(done.returncode, 0)
         loaded = set(re.findall(r"calling init: \S*/lib([^/]+)\.so", done.stderr))
-        self.assertEqual(loaded - {"m", "z", "pcre2-8", "brotlidec", "brotlicommon"}, {"c"})
+        self.assertEqual(loaded - {"m", "z", "pcre2-8", "unistring", "brotlidec", "brotlicommon"}, {"c"})
 
     def test_an_unusable_library_is_an_error_at_the_place_that_needs_it(self):
         for part, library, text in USES:

@@ -121,7 +121,7 @@ class Downloads(SftpCase):
         self.put("terms", b"ours")
         last = when("${exchangeProperty.CamelSplitComplete}", {"poll": self.sftp(fileName="terms", noop=True, idempotent=False)}, COPY)
         lines = {"split": {"tokenize": "\n", "streaming": True, "steps": [when("${body} startsWith 'Köln 599'", {"log": "last"}), last]}}
-        self.start(route(self.sftp("in", delete=True, maxBodySize="1MB"), lines))
+        self.start(route(self.sftp("in", delete=True, maxBodySize="1MB", charset="latin1"), lines))
         self.until_files({"terms": b"ours"})
         self.assertEqual((self.files(self.folder / "got"), self.drom.log().count("last")), ({"terms": b"ours"}, 1))
 

@@ -117,8 +117,8 @@ class Content(MailCase):
         archive = b"notes.txt" + bytes(500) + b"all ASCII"
         files = {"a.pdf": (b"%PDF-1.3\n%\x93\x8c\x8b\x9e\n1 0 obj\n<<>>\nendobj\n", "application/pdf"),
                  "b.PDF": (b"%PDF-1.4\n1 0 obj\n<<>>\nendobj\n", "application/pdf"), "c.rtf": (b"{\\rtf1 K\xf6ln}", "application/rtf"),
-                 "d.tar": (archive, "application/x-tar"), "ü.zip": (b"PK\x03\x04\xfc\n", "application/zip")}
-        folders = {"guessed": "", "named": "&charset=iso-8859-1"}
+                 "d.tar": (archive, "application/x-tar"), "ü.zip": (b"PK\x03\x04\0\xfc\n", "application/zip")}
+        folders = {"unnamed": "", "named": "&charset=iso-8859-1"}
         for folder in folders:
             (self.folder / folder).mkdir()
             for name, (content, _) in files.items():
@@ -129,7 +129,7 @@ class Content(MailCase):
                               2 * [*files.items()])
         self.assertEqual([part["Content-Type"].params["name"] for part in parts], [part.get_filename() for part in parts])
 
-    def test_an_attached_text_file_keeps_its_bytes_and_names_its_charset(self):
+    def test_an_attached_text_file_keeps_its_bytes_and_names_its_charset_if_that_is_known(self):
         (self.folder / "in").mkdir()
         for charset in ("utf-8", "windows-1252"):
             (self.folder / "in" / f"{charset}.csv").write_text("Köln;5 €\n", charset)
@@ -137,8 +137,9 @@ class Content(MailCase):
                          {"setVariable": {"name": "f", "json": {"fileName": "${file:name}", "content": "${body}"}}},
                          mail(attachments="${variable.f}")))
         for part in [next(got.iter_attachments()) for got in self.mails(2)]:
-            self.assertEqual((part.get_content_type(), part.get_content_charset() + ".csv", part.get_content()),
-                             ("text/csv", part.get_filename(), "Köln;5 €\n"))
+            charset = part.get_filename().removesuffix(".csv")
+            self.assertEqual((part.get_content_type(), part.get_content_charset(), part.get_payload(decode=True)),
+                             ("text/csv", charset if charset == "utf-8" else None, "Köln;5 €\n".encode(charset)))
 
     def test_attachments_that_are_missing_are_refused_and_an_encoding_gets_a_warning(self):
         file = {"fileName": "a.txt", "content": "YQ==", "encoding": "base64"}

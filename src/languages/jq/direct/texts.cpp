@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/base64.hpp"
+#include "base/hex.hpp"
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "expr/scan.hpp"
@@ -200,18 +201,9 @@ Value from_base64(Evaluation& run, const Value& input, const Value&) {
 }
 
 Value uri_text(Evaluation& run, const Value& input, const Value&) {
-  constexpr std::string_view kUnreserved = "-_.~", kHex = "0123456789ABCDEF";
   const Value text = as_text(run, input, input);
-  std::string out;
-  for (const char c : slow_text(run, text)) {
-    const auto code = static_cast<unsigned char>(c);
-    if (c == '\0') return run.give_up();
-    if (is_letter(c) || is_digit(c) || kUnreserved.contains(c))
-      out += c;
-    else
-      out.append({'%', kHex[code >> 4], kHex[code & 15]});
-  }
-  return out;
+  const std::string_view letters = slow_text(run, text);
+  return letters.contains('\0') ? run.give_up() : percent_encode(letters, "-_.~");
 }
 
 Value asked_value(Evaluation& run, std::string_view subject, std::string_view name) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
+#include <sstream>
 
 #include "base/hex.hpp"
 #include "base/text.hpp"
@@ -15,9 +17,6 @@ namespace {
 
 constexpr std::array<std::string_view, 7> kMethods{"GET",    "HEAD",  "POST",   "PUT",
                                                    "DELETE", "PATCH", "OPTIONS"};
-constexpr std::array<std::string_view, 7> kDays{"Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"};
-constexpr std::array<std::string_view, 12> kMonths{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                                   "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
 
 // Cuts the next element off a comma separated list.
 std::string_view next_element(std::string_view& list) {
@@ -49,11 +48,6 @@ std::optional<int64_t> digits(std::string_view text) {
   int64_t out = 0;
   if (!to_number(text, out) || out < 0) return std::nullopt;
   return out;
-}
-
-void append_two(std::string& out, int64_t number) {
-  out += static_cast<char>('0' + number / 10 % 10);
-  out += static_cast<char>('0' + number % 10);
 }
 
 bool is_visible_ascii(std::string_view text) {
@@ -237,46 +231,17 @@ bool append_header(std::string& out, std::string_view name, const Value& value) 
 }
 
 std::string http_date(WallTime time) {
-  const auto day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(day);
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(time - day).count();
-  const auto weekday = ((day.time_since_epoch().count() % 7) + 7) % 7;  // 1970-01-01 was a Thursday
-  std::string out(kDays[static_cast<size_t>(weekday)]);
-  out += ", ";
-  append_two(out, static_cast<unsigned>(date.day()));
-  out += ' ';
-  out += kMonths[static_cast<unsigned>(date.month()) - 1];
-  out += ' ';
-  append_two(out, static_cast<int>(date.year()) / 100);
-  append_two(out, static_cast<int>(date.year()) % 100);
-  out += ' ';
-  append_two(out, seconds / 3600);
-  out += ':';
-  append_two(out, seconds / 60 % 60);
-  out += ':';
-  append_two(out, seconds % 60);
-  out += " GMT";
-  return out;
+  return std::format("{:%a, %d %b %Y %T} GMT", std::chrono::floor<std::chrono::seconds>(time));
 }
 
+// Only the form that senders must use. The day of the week is not checked.
 std::optional<WallTime> parse_http_date(std::string_view text) {
-  // Only the form that senders must use: "Sun, 06 Nov 1994 08:49:37 GMT".
-  if (text.size() != 29 || !text.ends_with(" GMT") || text[19] != ':' || text[22] != ':')
-    return std::nullopt;
-  const auto day = digits(text.substr(5, 2));
-  const auto year = digits(text.substr(12, 4));
-  const auto hour = digits(text.substr(17, 2));
-  const auto minute = digits(text.substr(20, 2));
-  const auto second = digits(text.substr(23, 2));
-  size_t month = 0;
-  while (month < kMonths.size() && kMonths[month] != text.substr(8, 3)) ++month;
-  if (!day || !year || !hour || !minute || !second || month == kMonths.size()) return std::nullopt;
-  const std::chrono::year_month_day date(std::chrono::year(static_cast<int>(*year)),
-                                         std::chrono::month(static_cast<unsigned>(month) + 1),
-                                         std::chrono::day(static_cast<unsigned>(*day)));
-  if (!date.ok() || *hour > 23 || *minute > 59 || *second > 60) return std::nullopt;
-  return WallTime(std::chrono::sys_days(date)) + std::chrono::hours(*hour) +
-         std::chrono::minutes(*minute) + std::chrono::seconds(*second);
+  if (text.size() != 29) return std::nullopt;
+  std::istringstream in{std::string(text.substr(5))};
+  in.imbue(std::locale::classic());
+  std::chrono::sys_seconds out;
+  return in >> std::chrono::parse("%d %b %Y %T GMT", out) ? std::optional<WallTime>(out)
+                                                          : std::nullopt;
 }
 
 std::optional<milliseconds> parse_retry_after(std::string_view text, WallTime now) {
