@@ -4,6 +4,7 @@ import base64
 import hashlib
 import http.client
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -107,6 +108,12 @@ class Files(unittest.TestCase):
         until(lambda: (self.folder / "in/failed/windows-1250").exists() and (self.folder / "in/.camel/utf-16").exists(), "both files")
         self.assertEqual({file.name: file.read_text() for file in (self.folder / "out").iterdir()}, {"utf-16": '[["city"],["Łódź"]]'})
         self.assertRegex(process.log(), "line 2: the text is not UTF-8.*`charset`")
+
+    def test_a_name_that_is_not_utf8_is_never_written_as_json(self):
+        (self.folder / "in" / os.fsdecode(b"M\xfcller")).write_text("a")
+        process = self.start("", {"setBody": {"json": {"name": "${file:name}"}}}, {"marshal": {"json": {}}})
+        process.until_match("the body holds a text that is not UTF-8")
+        self.assertEqual(list(self.folder.glob("out/*")), [])
 
     def test_a_pattern_counts_letters_and_ignores_their_case(self):
         for name in "MÜLLER.csv", "müller.csv", "mueller.csv":

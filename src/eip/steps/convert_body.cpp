@@ -168,7 +168,7 @@ Step make_convert(const StepSpec& spec, const Config& config, BuildContext& cont
                                 std::move(hint));
     return Step();
   }
-  std::string charset = config.text("charset");
+  std::string charset = config.given("charset") ? config.text("charset") : "";
   const bool mandatory = config.flag("mandatory");
   if (spec.name == "convertBodyTo")
     return Step(std::make_unique<ConvertBody>(*type, mandatory, std::move(charset)));

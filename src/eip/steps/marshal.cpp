@@ -1,6 +1,8 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats.
 #include <algorithm>
 
+#include "base/charset.hpp"
+#include "base/utf8.hpp"
 #include "eip/steps/marshal/through_variables.hpp"
 #include "eip/steps/marshal/written_rows.hpp"
 #include "model/attachment.hpp"
@@ -29,8 +31,7 @@ class Marshal final : public Processor {
         message.stream = written_rows(message, *format_);
       } else if (message.body.is_null() && allow_null_) {
         continue;
-      } else if (Result<Value> text =
-                     format_->marshal_with_headers(message.body, message.headers)) {
+      } else if (Result<Value> text = written(message)) {
         FailedAnswer::convert_body(exchange, std::move(*text));
       } else {
         exchange.fail(std::move(text.error()));
@@ -44,6 +45,15 @@ class Marshal final : public Processor {
   }
 
  private:
+  Result<Value> written(Message& message) const {
+    Result<Value> out = format_->marshal_with_headers(message.body, message.headers);
+    if (!out || !out->is_text()) return out;
+    const size_t bad = find_invalid_utf8(out->raw());
+    if (bad == std::string_view::npos) return out;
+    return error_in_line(out->raw(), bad, "the body holds a text that is not UTF-8",
+                         "it can be the name of a file in another charset; rename the file");
+  }
+
   FormatPtr format_;
   bool allow_null_;
   bool sets_type_;
