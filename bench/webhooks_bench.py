@@ -67,7 +67,7 @@ class Endpoint(asyncio.Protocol):
             self.write(answer)
 
 
-def serve(listener: socket.socket, pipe: "multiprocessing.connection.Connection[object, str]") -> None:
+def serve(listener: socket.socket, pipe: multiprocessing.connection.Connection[object, str]) -> None:
     arrivals: list[Arrival] = []
     loop = asyncio.new_event_loop()
     loop.run_until_complete(loop.create_server(lambda: Endpoint(arrivals), sock=listener, backlog=4096))

@@ -9,6 +9,6 @@ class Cost(NamedTuple):
     instructions: int
     statements: int
 
-    def excesses(self, baseline: "Cost") -> list[str]:
+    def excesses(self, baseline: Cost) -> list[str]:
         return [name for name, ours, theirs, noise in zip(self._fields, self, baseline, (0, STATEMENTS_OF_TIMERS), strict=True)
                 if 100 * (ours - theirs) >= GROWTH_PERCENT * theirs and ours - theirs > noise]

@@ -31,7 +31,7 @@ class Race:
     ours: list[float] = field(default_factory=list)
     theirs: list[float] = field(default_factory=list)
 
-    def run(self, ours: Callable[[], float], theirs: Callable[[], float], clock: Callable[[], float] = time.monotonic) -> "Race":
+    def run(self, ours: Callable[[], float], theirs: Callable[[], float], clock: Callable[[], float] = time.monotonic) -> Race:
         """Takes turns until the ratio is steady. The side that begins changes, so that a drift of the machine favours neither."""
         end = clock() + SECONDS_MAX
         while len(self.ours) < ROUNDS_MAX and not self.is_steady() and (clock() < end or not median_interval(self.ratios())):

@@ -71,7 +71,7 @@ def outcomes(program, cases):
         drom, refused = start(program, routes, folder)
         connection = http.client.HTTPConnection("127.0.0.1", drom.port, timeout=60)
         try:
-            for case, number in zip(cases, route_numbers):
+            for case, number in zip(cases, route_numbers, strict=False):
                 if number in refused:
                     yield "refused" if case.right else "right", refused[number]
                     continue

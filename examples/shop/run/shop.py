@@ -57,7 +57,7 @@ class Shop:
         self.detached = True  # False: what this process starts dies with it
 
     @staticmethod
-    def create(events: str, programs: Path, port: int = 0) -> "Shop":
+    def create(events: str, programs: Path, port: int = 0) -> Shop:
         if not is_free(port):
             raise Failure(f"port {port} is in use; choose another with --port")
         free = free_ports()

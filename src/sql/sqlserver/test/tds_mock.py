@@ -69,7 +69,7 @@ def read_login(packet: bytes, protection: str) -> Login:
 
 
 class Session(socketserver.BaseRequestHandler):
-    server: "TdsMock"
+    server: TdsMock
 
     def setup(self) -> None:
         self.tls: ssl.SSLObject | None = None
