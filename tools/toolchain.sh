@@ -27,17 +27,20 @@ install_tool() {
   case $3 in
     gcc)
       from_conda "$1" "$2" gcc "gxx_impl_linux-${cpu#x86_}=$release" || return
-      # It is to take Debian's libraries, whose folders it does not know. Its programs need its C++ library when they run.
-      system="--sysroot=/ -idirafter /usr/include/$cpu-linux-gnu -B/usr/lib/$cpu-linux-gnu"
-      system+=" -Wl,-rpath-link,/usr/lib/$cpu-linux-gnu,-rpath,$(printf %q "$2/gcc/runtime")"
-      mkdir "$1/gcc/runtime"
-      ln -s -t "$1/gcc/runtime" ../lib/libstdc++.so.6 ../lib/libgcc_s.so.1
+      # It is to take Debian's libraries, whose folders it does not know.
+      system="--sysroot=/ -idirafter /usr/include/$cpu-linux-gnu -B/usr/lib/$cpu-linux-gnu -Wl,-rpath-link,/usr/lib/$cpu-linux-gnu"
       for program in gcc c++ g++; do
         printf '#!/bin/bash\nexec %q %s "$@"\n' "$2/gcc/bin/$cpu-conda-linux-gnu-$program" "$system" >"$1/bin/$program"
         chmod +x "$1/bin/$program"
       done
       ;;
-    cmake) from_conda "$1" "$2" cmake "cmake=$release" && ln -sf -t "$1/bin" ../cmake/bin/{cmake,ctest} ;;
+    cmake)
+      from_conda "$1" "$2" cmake "cmake=$release" || return
+      # CMake also searches its own prefix, and would take a library of conda-forge for one that Debian's system lacks.
+      rm -rf "$1"/cmake/{include,lib/cmake,lib/pkgconfig}
+      find "$1/cmake/lib" -maxdepth 1 \( -name '*.a' -o -name '*.so' -type l \) -delete
+      ln -sf -t "$1/bin" ../cmake/bin/{cmake,ctest}
+      ;;
     python) from_conda "$1" "$2" python "python=$release" && ln -sf -t "$1/bin" ../python/bin/python{3,"$release"} ;;
   esac
 }
