@@ -92,7 +92,7 @@ class Downloads(SftpCase):
     def test_a_download_goes_on_where_its_connection_broke(self):
         self.put("large", LARGE)
         self.network.budget = len(LARGE) // 2
-        self.start(route(self.sftp(delete=True, maxBodySize="1MB"), {"log": "begins"}, COPY))
+        self.start(route(self.sftp(delete=True, deleteDelay="1s", maxBodySize="1MB"), {"log": "begins"}, COPY))
         self.until_files({})
         self.assertTrue(self.files(self.folder / "got") == {"large": LARGE})
         self.assertEqual((self.network.connections, self.drom.log().count("begins")), (2, 1))
@@ -109,7 +109,7 @@ class Downloads(SftpCase):
 
     def test_a_file_is_put_away_once_after_its_idle_connection_was_cut(self):
         self.put("a")
-        self.start(route(self.sftp(delete=True), {"log": "begins"}, GATE))
+        self.start(route(self.sftp(delete=True, deleteDelay="1s"), {"log": "begins"}, GATE))
         self.until_logged("begins")
         self.network.cut()
         self.open_gate()
@@ -121,7 +121,7 @@ class Downloads(SftpCase):
         self.put("terms", b"ours")
         last = when("${exchangeProperty.CamelSplitComplete}", {"poll": self.sftp(fileName="terms", noop=True, idempotent=False)}, COPY)
         lines = {"split": {"tokenize": "\n", "streaming": True, "steps": [when("${body} startsWith 'Köln 599'", {"log": "last"}), last]}}
-        self.start(route(self.sftp("in", delete=True, maxBodySize="1MB", charset="latin1"), lines))
+        self.start(route(self.sftp("in", delete=True, deleteDelay="1s", maxBodySize="1MB", charset="latin1"), lines))
         self.until_files({"terms": b"ours"})
         self.assertEqual((self.files(self.folder / "got"), self.drom.log().count("last")), ({"terms": b"ours"}, 1))
 
@@ -187,7 +187,7 @@ class Uploads(SftpCase):
 
     def test_a_copy_to_the_same_path_on_this_machine_is_no_change_of_the_file(self):
         self.put("a")
-        self.start(route(self.sftp(delete=True), {"log": "begins"}, {"to": f"file:{self.remote}?fileExist=Ignore"}))
+        self.start(route(self.sftp(delete=True, deleteDelay="1s"), {"log": "begins"}, {"to": f"file:{self.remote}?fileExist=Ignore"}))
         self.until_files({})
         self.assertEqual(self.drom.log().count("begins"), 1)
 
