@@ -79,9 +79,9 @@ struct Rendering {
     Value value = find(name);
     std::string buffer;
     const Value& body = *member(scopes.front(), "body");
-    const bool in_body =
-        name.starts_with("body.") || (scopes.back()->raw() == body.raw() &&
-                                      !member(scopes.front(), name.substr(0, name.find('.'))));
+    const std::string first = name.substr(0, name.find('.'));
+    const bool in_body = (first == "body" && name != first) ||
+                         (scopes.back()->raw() == body.raw() && !member(scopes.front(), first));
     if (value.is_null() && in_body && !body.raw().empty() && status) {
       const Result<std::string_view> text = text_to_parse(body, buffer);
       if (!text) status = text.error();

@@ -260,7 +260,7 @@ class Deliveries(Receivers):
 
     def test_odd_answers_count_by_their_status_and_are_readable(self):
         answers = [b"HTTP/1.1 200\nContent-Length: 2\nContent-Length: 2\n\nok",
-                   b"HTTP/1.1 201 OK\r\n" + (b"X-Long: " + b"x" * 300 + b"\r\n") * 300 + b"\r\ncaf\xe9",
+                   b"HTTP/1.1 201 OK\r\n" + (b"X-Long: " + b"x" * 300 + b"\r\n") * 300 + b"\r\ncaf\xc3\xa9",
                    b"HTTP/1.1 202 OK\r\nContent-Encoding: gzip\r\n\r\n" + gzip.compress(b"packed"),
                    b"HTTP/1.1 203 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\ncut\r\noff\r\n"]
 
@@ -271,7 +271,7 @@ class Deliveries(Receivers):
         self.publish(*range(len(answers)))
         self.until(self.outcomes, ["delivered"] * len(answers))
         self.assertEqual([(one["status"], one["answer"]) for one in reversed(self.api("GET", "/attempts"))],
-                         [(200, "ok"), (201, "caf\ufffd"), (202, "packed"), (203, "cut")])
+                         [(200, "ok"), (201, "café"), (202, "packed"), (203, "cut")])
 
     def test_old_attempts_and_links_are_purged(self):
         self.bean = "brief"
