@@ -1,5 +1,5 @@
 // Any text as an answer of AWS, a profile or a name: nothing crashes, escaped text comes back
-// exactly or not at all, and an error is one line of valid UTF-8.
+// exactly if XML can hold it, and an error is one line of valid UTF-8.
 #include "base/utf8.hpp"
 #include "net/aws/errors.hpp"
 #include "net/aws/names.hpp"
@@ -10,6 +10,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace drom;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const Result<aws::Xml> again = aws::parse_xml("<a>" + aws::escape_xml(text) + "</a>");
+  const bool fits_xml = find_invalid_utf8(text) == std::string::npos && !text.contains('\0') &&
+                        !text.contains("\uFFFE") && !text.contains("\uFFFF");
+  DROM_ASSERT(again.ok() == fits_xml);
   DROM_ASSERT(!again || again->text == text || text.contains("\xEF\xB7"));  // the stand-ins
   http::Response response;
   response.status = 400;
