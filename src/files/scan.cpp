@@ -118,14 +118,15 @@ bool is_our_own(std::string_view base) {
 bool Filter::accepts(std::string_view name) const {
   const std::string base(base_of(name));
   // A name need not be UTF-8. Each other byte of it matches what any character matches.
-  const auto matches = [&](const expr::Regex& pattern) {
+  // A file whose name exhausts a pattern is left alone.
+  const auto gives = [&](const expr::Regex& pattern, bool wanted) {
     const Result<bool> found = pattern.matches_all(valid_utf8(base));
-    return found && *found;
+    return found && *found == wanted;
   };
-  if (exclude && matches(*exclude)) return false;
+  if (exclude && !gives(*exclude, false)) return false;
   if (!excluded_extensions.empty() && has_extension(base, excluded_extensions)) return false;
   if (any_ant(ant_exclude, name, ant_case_sensitive)) return false;
-  if (include && !matches(*include)) return false;
+  if (include && !gives(*include, true)) return false;
   if (!extensions.empty() && !has_extension(base, extensions)) return false;
   return ant_include.empty() || any_ant(ant_include, name, ant_case_sensitive);
 }
