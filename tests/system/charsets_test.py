@@ -45,6 +45,7 @@ class Requests(unittest.TestCase):
     def setUpClass(cls):
         data = cls.enterClassContext(data_folder())
         routes = {name: [*steps, AS_UTF8] for name, steps in READERS.items()} | OF_BYTES
+        routes["ascii"] = [{"convertBodyTo": {"type": "String"}}, {"convertBodyTo": {"type": "byte[]", "charset": "US-ASCII"}}]
         routes["field"] = [{"to": "mustache:field.txt?escapeHtml=false"}]
         for name, text in ("body.txt", "{{body}}"), ("field.txt", "{{body.name}}"):
             pathlib.Path(data, name).write_text(text)
@@ -80,6 +81,10 @@ class Requests(unittest.TestCase):
         self.assertEqual(self.post("field", '{"name":"Zoë"}'.encode(), "application/json"), (200, "Zoë".encode()))
         for body in b'{"name":"Zo\xeb"}', b'{"name":"Zoe",', '{"name":"Zoe"}'.encode("utf-16le"):
             self.assertGreaterEqual(self.post("field", body, "application/json")[0], 400, body)
+
+    def test_a_conversion_to_ascii_refuses_other_letters(self):
+        self.assertEqual(self.post("ascii", b"Zoe", "text/plain"), (200, b"Zoe"))
+        self.assertGreaterEqual(self.post("ascii", "Zoë".encode(), "text/plain")[0], 400)
 
     def test_bytes_that_are_only_passed_on_or_signed_need_no_charset(self):
         for charset, text in SAMPLES.items():
@@ -118,7 +123,7 @@ class Files(unittest.TestCase):
     def test_a_pattern_counts_letters_and_ignores_their_case(self):
         for name in "MÜLLER.csv", "müller.csv", "mueller.csv":
             (self.folder / "in" / name).write_bytes(b"M\xfcller")
-        self.start("include=m.ller.csv")
+        self.start("include=m.*ller.csv&exclude=m..ller.csv")
         until(lambda: len(list((self.folder / "in").glob(".camel/*"))) == 2, "two files")
         self.assertEqual({file.name: file.read_bytes() for file in (self.folder / "out").iterdir()},
                          dict.fromkeys(["MÜLLER.csv", "müller.csv"], b"M\xfcller"))

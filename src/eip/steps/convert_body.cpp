@@ -18,7 +18,7 @@ Result<Value> convert_in(std::string_view charset, const Value& value, BodyType 
     if (!text) return std::move(text.error());
     return Value(std::move(*text));
   }
-  if (type == BodyType::bytes && !value.is_bytes() && !is_utf8_charset(charset)) {
+  if (type == BodyType::bytes && !value.is_bytes()) {
     Result<std::string> bytes = encode_text(value.to_text(), charset);
     if (!bytes) return std::move(bytes.error());
     return Value(Bytes(std::move(*bytes)));
