@@ -12,10 +12,7 @@ namespace {
 
 constexpr size_t kCauseMax = 640;
 
-bool is_word_part(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '_' ||
-         static_cast<unsigned char>(c) >= 0x80U;
-}
+bool is_word_part(char c) { return is_word_byte(c, "-_"); }
 
 bool announces_code(std::string_view word) {
   constexpr std::array kWords{"answered",  "status",     "code",       "HTTP",        "SQLSTATE",

@@ -6,7 +6,6 @@
 #include <sstream>
 #include <utility>
 
-#include "base/letter_case.hpp"
 #include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "config/suggest.hpp"

@@ -1,5 +1,6 @@
 // Without OpenSSL: any message can need base64, and none should cause a library to be loaded.
 #include "base/base64.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -70,8 +71,7 @@ Result<std::string> read_base64(std::string_view text) {
   bool padded = false;
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i] == '-' ? '+' : text[i] == '_' ? '/' : text[i];
-    const bool is_letter =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '/' && c <= '9') || c == '+';
+    const bool is_letter = is_letter_or_digit(c, "+/");
     if (is_letter && !padded) {
       letters += c;
     } else if (c == '=') {

@@ -20,10 +20,8 @@ constexpr std::string_view kDeclarationStart = "<?xml";
 
 // Keeps remote input from passing iconv options such as "//TRANSLIT".
 bool is_name(std::string_view charset) {
-  return !charset.empty() && charset.size() <= kNameMax && std::ranges::all_of(charset, [](char c) {
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '-' ||
-           c == '_' || c == '.' || c == ':' || c == '+';
-  });
+  return !charset.empty() && charset.size() <= kNameMax &&
+         std::ranges::all_of(charset, [](char c) { return is_letter_or_digit(c, "-_.:+"); });
 }
 
 // Maps charsets to the supersets that senders mean by them. iconv's Shift_JIS has no backslash.

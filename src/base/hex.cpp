@@ -31,6 +31,12 @@ std::string hex_number(uint64_t number, size_t digits) {
   return out;
 }
 
+std::string with_uuid_dashes(std::string digits) {
+  for (const size_t at : {20U, 16U, 12U, 8U})
+    if (at < digits.size()) digits.insert(at, "-");
+  return digits;
+}
+
 std::optional<std::string> from_hex(std::string_view text) {
   if (text.size() % 2 != 0) return std::nullopt;
   std::string out;
@@ -53,8 +59,7 @@ std::string percent_encode(std::string_view text, std::string_view kept) {
   std::string out;
   out.reserve(text.size());
   for (const char c : text) {
-    const bool plain = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    if (plain || kept.find(c) != kNone)
+    if (is_letter_or_digit(c, kept))
       out += c;
     else
       append_percent(out, c);

@@ -12,6 +12,8 @@ void append_hex(std::string& out, std::string_view bytes);
 std::string to_hex(std::string_view bytes);
 // The last `digits` digits, at most 16.
 std::string hex_number(uint64_t number, size_t digits = 16);
+// The dashes of a UUID, for 32 digits.
+std::string with_uuid_dashes(std::string digits);
 // Takes both cases; nullopt for anything but pairs of digits.
 std::optional<std::string> from_hex(std::string_view text);
 

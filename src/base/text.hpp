@@ -64,14 +64,33 @@ inline bool is_among(std::string_view word, std::initializer_list<std::string_vi
   return std::ranges::find(words, word) != words.end();
 }
 
-inline std::string ascii_lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
+// The case of ASCII letters, whatever the program's locale: in a Turkish one, std::tolower('I') is not 'i'.
+constexpr char small_letter(int c) {
+  return static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
 }
+constexpr char capital_letter(int c) {
+  return static_cast<char>(c >= 'a' && c <= 'z' ? c - 'a' + 'A' : c);
+}
+std::string ascii_lower(std::string_view text);
+std::string ascii_upper(std::string_view text);
+bool has_prefix_ignoring_case(std::string_view text, std::string_view prefix);
+
+// What `to` brings in is not searched. An empty `from` is never found.
+std::string replace_all(std::string_view text, std::string_view from, std::string_view to);
+// Each run of `blanks` becomes one space, or nothing at the ends.
+std::string with_single_spaces(std::string_view text, std::string_view blanks);
+// At least so many digits.
+std::string zero_padded(uint64_t number, size_t digits);
 
 constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
+constexpr bool is_ascii_letter(char c) { return (c | ' ') >= 'a' && (c | ' ') <= 'z'; }
+constexpr bool is_letter_or_digit(char c, std::string_view or_one_of = {}) {
+  return is_ascii_letter(c) || is_digit(c) || or_one_of.contains(c);
+}
+// Each byte of a character beyond ASCII counts as a letter.
+constexpr bool is_word_byte(char c, std::string_view or_one_of = "_") {
+  return (c & 0x80) != 0 || is_letter_or_digit(c, or_one_of);
+}
 // -1 for any other character.
 inline int hex_digit(char c) {
   if (c >= '0' && c <= '9') return c - '0';

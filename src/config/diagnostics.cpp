@@ -31,16 +31,6 @@ std::string printable(std::string_view wild) {
   return out;
 }
 
-size_t byte_of_character(std::string_view text, size_t character) {
-  size_t at = 0;
-  while (at < text.size() && character > 0) {
-    ++at;
-    while (at < text.size() && is_utf8_tail(text[at])) ++at;
-    --character;
-  }
-  return at;
-}
-
 // The key of the nearest line above that is indented less.
 std::string_view parent_key(const SourceText& source, uint32_t number) {
   constexpr uint32_t kLinesMax = 30;
@@ -62,8 +52,8 @@ void append_line(std::string& out, const SourceText& source, const Location& whe
   if (column > characters) column = characters;
   if (characters > kLineCharactersMax) {
     const size_t from = column > kLineCharactersMax / 2 ? column - kLineCharactersMax / 2 : 0;
-    text = text.substr(byte_of_character(text, from));
-    text.resize(byte_of_character(text, kLineCharactersMax));
+    text = text.substr(character_offset(text, from));
+    text.resize(character_offset(text, kLineCharactersMax));
     column -= from;
   }
   std::string number = std::to_string(where.line);

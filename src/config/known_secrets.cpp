@@ -5,6 +5,7 @@
 #include "base/base64.hpp"
 #include "base/hex.hpp"
 #include "base/text.hpp"
+#include "base/to_number.hpp"
 #include "base/unicode_escape.hpp"
 #include "base/utf8.hpp"
 #include "config/properties.hpp"
@@ -22,12 +23,7 @@ constexpr int kEscapeLayersMax = 3;
 
 uint32_t number_in(std::string_view digits, int base) {
   uint32_t out = 0;
-  for (const char c : digits) {
-    const int digit = hex_digit(c);
-    if (digit < 0 || digit >= base) return 0;
-    out = (out * static_cast<uint32_t>(base)) + static_cast<uint32_t>(digit);
-  }
-  return out;
+  return to_number(digits, out, base) ? out : 0;
 }
 
 // These append what the escape at the start of `text` stands for, and return its size, or 0.
@@ -140,11 +136,9 @@ Spans find_forms(const std::set<std::string>& forms, std::string_view text, int 
 }
 
 // As in an excerpt of one line.
-std::string with_single_spaces(std::string text) {
+std::string in_one_line(std::string text) {
   std::ranges::replace_if(text, [](unsigned char c) { return c < ' '; }, ' ');
-  const auto both_spaces = [](char a, char b) { return a == ' ' && b == ' '; };
-  text.erase(std::ranges::unique(text, both_spaces).begin(), text.end());
-  return std::string(trim(text, " "));
+  return with_single_spaces(text, " ");
 }
 
 // OrderService2023v10 or report_20260305.csv. The small letters of a token seldom come four in a row.
@@ -196,7 +190,7 @@ void KnownSecrets::add(const std::string& secret) {
   const auto add_form = [&](const std::string& form, size_t size_min) {
     if (form.size() >= size_min) forms_.insert(form);
   };
-  for (const std::string& form : {secret, percent_decode(secret), with_single_spaces(secret)})
+  for (const std::string& form : {secret, percent_decode(secret), in_one_line(secret)})
     add_form(form, kPieceMin);
   // Base64 of a longer text, such as user:password, has one of three forms by the offset. The
   // letters at both ends depend on the neighbours.

@@ -24,16 +24,15 @@ constexpr SizeUnit kSizeUnits[] = {{"", 0},    {"b", 0},  {"k", 10},  {"kb", 10}
 std::string folded_name(std::string_view text) {
   std::string out;
   for (const char c : text)
-    if (c != '-' && c != '_') out += c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
+    if (c != '-' && c != '_') out += small_letter(c);
   return out;
 }
 
 std::string dashed(std::string_view name) {
   std::string out;
   for (const char c : name) {
-    const bool capital = c >= 'A' && c <= 'Z';
-    if (capital) out += '-';
-    out += capital ? static_cast<char>(c + ('a' - 'A')) : c;
+    if (small_letter(c) != c) out += '-';
+    out += small_letter(c);
   }
   return out;
 }

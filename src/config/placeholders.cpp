@@ -54,12 +54,6 @@ size_t default_sign(std::string_view function, std::string_view argument) {
   return second == std::string_view::npos ? second : first + 1 + second;
 }
 
-bool equals_ignoring_case(std::string_view a, std::string_view lower) {
-  return std::equal(a.begin(), a.end(), lower.begin(), lower.end(), [](char x, char y) {
-    return (x >= 'A' && x <= 'Z' ? static_cast<char>(x + ('a' - 'A')) : x) == y;
-  });
-}
-
 // `spell` gets each marked sign, and gives its replacement.
 template <class Spell>
 std::string replace_marks(std::string text, Spell spell) {
@@ -229,8 +223,8 @@ class Resolver {
       return hidden ? refuse_value("E0209") : undefined(text, at, function, *key);
     }
     if (!negated) return value;
-    if (equals_ignoring_case(*value, "true")) return "false";
-    if (equals_ignoring_case(*value, "false")) return "true";
+    if (iequals(*value, "true")) return "false";
+    if (iequals(*value, "false")) return "true";
     if (hidden) return refuse_value("E0210");
     return fail(
         text, at,

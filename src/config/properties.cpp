@@ -1,5 +1,6 @@
 #include "config/properties.hpp"
 
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 
 namespace drom {
@@ -7,13 +8,7 @@ namespace {
 
 std::string environment_name(std::string_view name) {
   std::string out;
-  for (const char c : name) {
-    if (c >= 'a' && c <= 'z') {
-      out += static_cast<char>(c - ('a' - 'A'));
-    } else {
-      out += (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ? c : '_';
-    }
-  }
+  for (const char c : name) out += is_letter_or_digit(c) ? capital_letter(c) : '_';
   return out;
 }
 

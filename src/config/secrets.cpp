@@ -1,4 +1,5 @@
 #include "config/secrets.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -6,10 +7,7 @@
 namespace drom {
 namespace {
 
-bool is_name_char(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-         c == '_' || c == '.';
-}
+bool is_name_char(char c) { return is_letter_or_digit(c, "-_."); }
 
 bool is_placeholder(std::string_view text) {
   return text.starts_with("{{") || text.starts_with("${") || text.starts_with("#");
@@ -199,11 +197,8 @@ void mask_userinfo(std::string& text) {
 }  // namespace
 
 bool is_secret_name(std::string_view name) {
-  std::string text;
-  for (const char c : name) {
-    if (c == '-' || c == '_' || c == '.' || c == ' ') continue;
-    text += c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-  }
+  std::string text = ascii_lower(name);
+  std::erase_if(text, [](char c) { return c == '-' || c == '_' || c == '.' || c == ' '; });
   // The language name tokenize is not a secret.
   for (const std::string_view harmless : {"tokenize", "tokenizer"})
     if (text == harmless) return false;

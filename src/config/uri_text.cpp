@@ -11,10 +11,7 @@
 namespace drom {
 namespace {
 
-bool is_name(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-         c == '.' || c == '-';
-}
+bool is_name(char c) { return is_letter_or_digit(c, "_.-"); }
 
 // The size of the {{...}} at `at`, including nested ones; 0 if there is none.
 size_t placeholder_size(std::string_view text, size_t at) {

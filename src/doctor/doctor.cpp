@@ -1,5 +1,6 @@
 #include "doctor/doctor.hpp"
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
 #include "credentials/login.hpp"
@@ -61,12 +62,7 @@ std::vector<async<>> by_server(Engine& engine, std::vector<CheckRun>& runs, mill
 // A server's words and a statement can have line breaks and control characters.
 std::string one_line(std::string text) {
   std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
-  const auto blanks =
-      std::ranges::unique(text, [](char a, char b) { return a == ' ' && b == ' '; });
-  text.erase(blanks.begin(), blanks.end());
-  for (size_t at; (at = text.find(kComputedName)) != std::string::npos;)
-    text.replace(at, kComputedName.size(), "${...}");
-  return text;
+  return replace_all(with_single_spaces(text, " "), kComputedName, "${...}");
 }
 
 bool reaches(const Findings::Address& client, const Findings::Address& server) {

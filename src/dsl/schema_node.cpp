@@ -1,6 +1,6 @@
 #include "dsl/schema_node.hpp"
 
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/route_specs.hpp"

@@ -3,15 +3,13 @@
 #include <algorithm>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "config/uri_text.hpp"
 
 namespace drom {
 namespace {
 
-bool is_name(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-         c == '.' || c == '-';
-}
+bool is_name(char c) { return is_letter_or_digit(c, "_.-"); }
 
 // Where the query starts: in a URL at the first `?`; else at the first one before `name=`, because
 // SQL texts hold other question marks.

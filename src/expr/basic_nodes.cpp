@@ -85,7 +85,9 @@ class Template final : public Node {
       Result<Operand> value = part->evaluate(frame);
       if (!value) return value;
       if (needs_decoding(value->get())) [[unlikely]] {
-        if (frame.root.digests || !value->get().as_bytes()->is_received())
+        const Expression* const whole = frame.root.expression;
+        if (frame.root.digests || (whole && whole->written_as.names_file) ||
+            !value->get().as_bytes()->is_received())
           is_text = false;
         else if (Result<void> decoded = frame.decode(*value); !decoded)
           return std::move(decoded.error());

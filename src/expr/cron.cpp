@@ -159,9 +159,7 @@ Result<Cron> Cron::parse(std::string_view text, std::string_view zone, Weekdays 
     return Error(ErrorKind::config, rules.error().what, rules.error().hint, rules.error().cause);
   if (text.size() > kTextMax)
     return Error(ErrorKind::config, "the schedule is longer than 1000 bytes", "use ranges: 1-5");
-  std::string capitals(text);
-  for (char& c : capitals)
-    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
+  const std::string capitals = ascii_upper(text);
   Cron out;
   out.zone_ = std::move(*rules);
   std::string problem = CronParser().read(capitals, weekdays, out);

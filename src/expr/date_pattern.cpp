@@ -39,9 +39,7 @@ Local to_local(WallTime time, const TimeZone& zone) {
 
 void append_number(std::string& out, int64_t value, size_t width) {
   if (value < 0) out += '-';
-  const std::string digits = std::to_string(std::abs(value));
-  if (digits.size() < width) out.append(width - digits.size(), '0');
-  out += digits;
+  out += zero_padded(static_cast<uint64_t>(std::abs(value)), width);
 }
 
 void append_name(std::string& out, std::string_view name, size_t count) {
@@ -134,8 +132,6 @@ void append_field(std::string& out, char letter, size_t count, const Local& t) {
   }
 }
 
-bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-
 }  // namespace
 
 Result<DatePattern> DatePattern::parse(std::string_view pattern, size_t& bad_offset) {
@@ -155,7 +151,7 @@ Result<DatePattern> DatePattern::parse(std::string_view pattern, size_t& bad_off
         quoted = !quoted;
         bad_offset = i;
       }
-    } else if (quoted || !is_letter(c)) {
+    } else if (quoted || !is_ascii_letter(c)) {
       literal(c);
     } else if (kLetters.find(c) == std::string_view::npos) {
       bad_offset = i;

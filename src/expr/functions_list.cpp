@@ -2,6 +2,7 @@
 #include <cmath>
 #include <unordered_set>
 
+#include "base/text.hpp"
 #include "expr/compare.hpp"
 #include "expr/functions.hpp"
 #include "expr/text_case.hpp"
@@ -117,9 +118,7 @@ Result<Operand> split(const Call& c) {
   std::string_view text = text_of(value->get(), buffer);
   std::string lines;  // they end with LF or CRLF
   if (*separator == "\n" && text.find("\r\n") != std::string_view::npos) {
-    for (size_t i = 0; i < text.size(); ++i)
-      if (!text.substr(i).starts_with("\r\n")) lines += text[i];
-    text = lines;
+    text = lines = drom::replace_all(text, "\r\n", "\n");
   }
   return Operand(Value(parts_of(text, *separator)));
 }

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "expr/compare.hpp"
 #include "expr/functions.hpp"
@@ -46,19 +47,8 @@ std::string capitalized(std::string_view text) {
 }
 Result<Operand> capitalize(const Call& c) { return map_text(c, 0, capitalized); }
 
-std::string with_single_spaces(std::string_view text) {
-  std::string out;
-  for (const char c : trimmed(text)) {
-    const bool space = trimmed(std::string_view(&c, 1)).empty();
-    if (!space) {
-      out += c;
-    } else if (out.back() != ' ') {
-      out += ' ';
-    }
-  }
-  return out;
-}
-Result<Operand> normalize_whitespace(const Call& c) { return map_text(c, 0, with_single_spaces); }
+std::string normalized(std::string_view text) { return with_single_spaces(text, " \t\r\n"); }
+Result<Operand> normalize_whitespace(const Call& c) { return map_text(c, 0, normalized); }
 
 std::string on_one_line(std::string_view text) {
   std::string out(text);

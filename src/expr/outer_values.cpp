@@ -2,6 +2,7 @@
 
 #include "base/text.hpp"
 #include "expr/text_case.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::expr {
 namespace {
@@ -137,7 +138,7 @@ class File final : public Node {
     const Value* value = frame.exchange.message.headers.find(part_.header);
     if (!value || value->is_null() || !part_.read) return Operand::borrow(value);
     const std::string name = value->to_text();
-    Operand out{Value(part_.read(name))};
+    Operand out{text_or_undecoded(part_.read(name))};
     if (!part_.part.ends_with("noext") || !frame.identifier()) return out;
     // In a.csv.gz both are extensions.
     if (name_ext(name) == name_ext_single(name) ||

@@ -1,6 +1,7 @@
 // The functions that use another language, a named expression or a file.
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "expr/basic_nodes.hpp"
 #include "expr/jsonpath_node.hpp"
 #include "expr/parser.hpp"
@@ -86,8 +87,7 @@ NodePtr Parser::parse_query(std::string_view function, Piece rest) {
   std::string path_text = jq ? (text == "." ? "$" : "$" + text) : text;
   if (function == "simpleJsonpath") {
     std::erase(path_text, '?');
-    for (size_t at = 0; (at = path_text.find("[last]", at)) != std::string::npos;)
-      path_text.replace(at, 6, "[-1]");
+    path_text = drom::replace_all(path_text, "[last]", "[-1]");
     if (!text.starts_with('$')) path_text.insert(0, text.starts_with('[') ? "$" : "$.");
   }
   JsonPathError problem;

@@ -42,10 +42,7 @@ size_t balanced_end(std::string_view text, size_t at, bool quotes) {
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 
-bool is_name_char(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-         c == '-';
-}
+bool is_name_char(char c) { return is_letter_or_digit(c, "_-"); }
 
 Piece Piece::trimmed() const {
   Piece out = *this;

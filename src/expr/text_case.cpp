@@ -6,7 +6,6 @@
 #include <cstdlib>
 #include <memory>
 
-#include "base/letter_case.hpp"
 #include "base/text.hpp"
 
 namespace drom::expr {

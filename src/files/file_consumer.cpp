@@ -11,6 +11,7 @@
 #include "files/retry_pauses.hpp"
 #include "files/streamed_file.hpp"
 #include "model/attachment.hpp"
+#include "model/body_text.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/source_failures.hpp"
 
@@ -350,7 +351,8 @@ Exchange FileConsumer::deliver(InFlight file, Claimed claimed) {
       OwnFile{o_.server, joined(file.at.directory->path(), file.at.name)});
   attach(exchange, file.own);
   exchange.message.headers = file.headers;
-  if (o_.flatten) exchange.message.headers.set("CamelFileName", base_of(file.origin.name));
+  if (o_.flatten)
+    exchange.message.headers.set("CamelFileName", text_or_undecoded(base_of(file.origin.name)));
   exchange.delivery = ++deliveries_;
   exchange.message.body = std::move(claimed.content.body);
   if (claimed.opened)

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/charset.hpp"
+#include "base/text.hpp"
 #include "drom/spi/build_context.hpp"
 #include "spi/memory_idempotent_repository.hpp"
 
@@ -40,8 +41,7 @@ Result<void> read_sort(std::string_view text, ScanRules& out) {
       {"file:modified", Key::modified}, {"file:length", Key::length},
       {"file:size", Key::length}};
   while (!text.empty()) {
-    std::string_view part = text.substr(0, text.find(';'));
-    text.remove_prefix(std::min(text.size(), part.size() + 1));
+    std::string_view part = take_field(text, ';');
     SortRule rule;
     for (const auto& [word, flag] :
          {std::pair("reverse:", &rule.descending), std::pair("ignoreCase:", &rule.ignore_case)}) {
@@ -173,15 +173,14 @@ FileExist exist_of(const std::string& text) {
   return text == "Move" ? FileExist::move : FileExist::override;
 }
 
-std::string with_line_ends(std::string text) {
-  for (const auto& [written, meant] : {std::pair("\\n", "\n"), std::pair("\\r", "\r")})
-    for (size_t at = text.find(written); at != std::string::npos; at = text.find(written, at))
-      text.replace(at, 2, meant);
-  return text;
+ExpressionPtr name_in(const Config& config, std::string_view option) {
+  ExpressionPtr out = config.expression(option);
+  if (out) out->written_as.names_file = true;
+  return out;
 }
 
 Result<void> read_append(const Config& config, ProducerOptions& out) {
-  out.append_chars = with_line_ends(config.text("appendChars"));
+  out.append_chars = replace_all(replace_all(config.text("appendChars"), "\\n", "\n"), "\\r", "\r");
   if (out.charset.empty() || out.exist != FileExist::append) return {};
   const Result<std::string> one = encode_text("x", out.charset);
   const Result<std::string> two = encode_text("xx", out.charset);
@@ -242,7 +241,7 @@ Result<ConsumerOptions> consumer_options(const Config& config, const Site& site,
   Result<void> read = read_sort(config.text("sortBy"), out.scan);
   if (read) read = read_filter(config, out.scan.filter);
   if (read) read = read_outcome(config, out);
-  out.file_name = config.expression("fileName");
+  out.file_name = name_in(config, "fileName");
   if (read) read = read_idempotent(config, context, out);
   if (!read) return read.error();
   Result<DoneName> done = DoneName::parse(config.text("doneFileName"));
@@ -257,7 +256,7 @@ Result<ProducerOptions> producer_options(const Config& config, const Site& site)
   read_common(config, site, out);
   out.exist = exist_of(config.text("fileExist"));
   out.temp_prefix = config.text("tempPrefix");
-  out.temp_name = config.expression("tempFileName");
+  out.temp_name = name_in(config, "tempFileName");
   out.keep_modified = config.flag("keepLastModified");
   if (out.temp_name && out.exist == FileExist::append)
     return config_error("fileExist=Append writes no temporary file", "leave tempFileName out");
@@ -268,7 +267,7 @@ Result<ProducerOptions> producer_options(const Config& config, const Site& site)
   out.transacted = config.flag("transacted");
   if (out.temp_prefix.find('/') != std::string::npos)
     return config_error("tempPrefix '" + out.temp_prefix + "' names a folder");
-  out.file_name = config.expression("fileName");
+  out.file_name = name_in(config, "fileName");
   const Result<void> read = read_target(config, "moveExisting", out.move_existing);
   if (!read) return read.error();
   if (out.exist == FileExist::move && !out.move_existing)

@@ -46,7 +46,7 @@ Result<WallTime> time_of(const Value& value) {
 std::string file_name_of(std::string id) {
   constexpr size_t kIdBytesMax = 100;
   const std::string digest = std::to_string(fnv1a(id));
-  const auto is_odd = [](char c) { return c != '-' && std::isalnum(static_cast<uint8_t>(c)) == 0; };
+  const auto is_odd = [](char c) { return !is_letter_or_digit(c, "-"); };
   std::ranges::replace_if(id, is_odd, '_');
   return id.substr(0, kIdBytesMax) + "_" + digest;
 }
@@ -258,7 +258,9 @@ class FileProducer final : public Producer {
       const Value& body = exchange.message.body;
       if (body.is_null() && !options_->allow_null_body)
         co_return Error(ErrorKind::data, "the body is null", "set a body, or allowNullBody=true");
-      Result<Bytes> content = bytes_of(body, options_->charset);
+      // Texts of several files must not bring their own charsets and marks into one.
+      const bool as_text = options_->exist == FileExist::append && body.is_readable();
+      Result<Bytes> content = bytes_of(as_text ? Value(body.letters()) : body, options_->charset);
       if (!content) co_return std::move(content.error());
       job.content = std::move(*content);
       if (options_->exist == FileExist::append && !exchange.caught)

@@ -42,8 +42,9 @@ async<Result<std::vector<FileInfo>>> Finder::list(FolderPtr directory, std::stri
 
   if (const size_t count = scanned->unreadable.size();
       count > std::exchange(told_unreadable_, count))
-    warn("the files of " + std::to_string(count) + (count == 1 ? " subfolder" : " subfolders") +
-         " are left out: " + scanned->unreadable.back().message());
+    warn(std::to_string(count) +
+         (count == 1 ? " subfolder or file is" : " subfolders or files are") +
+         " left out: " + scanned->unreadable.back().message());
   co_return std::move(scanned->files);
 }
 

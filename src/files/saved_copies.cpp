@@ -34,7 +34,8 @@ async<> SavedCopies::add_to(std::vector<FileInfo>& files, std::string only) {
     for (const std::shared_ptr<LocalCopy>& copy : left) {
       const std::string& name = copy->info().name;
       // Another route can read the other files of the folder.
-      if (!o_.scan.filter.accepts(name) || (!only.empty() && name != only)) continue;
+      const Result<bool> wanted = o_.scan.filter.accepts(name);
+      if (!wanted || !*wanted || (!only.empty() && name != only)) continue;
       const bool resumes = copies_.try_emplace(name, copy).second;
       s_.log.warn("file", o_.uri + ": an earlier process has not finished '" + name +
                               "', which is saved as '" + copy->path() + "'; " +

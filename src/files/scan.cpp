@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "drom/model/headers.hpp"
 
@@ -72,7 +73,9 @@ class Walk {
       FileInfo found = file;
       found.name = joined(folder, base);
       if (!only_.empty() && found.name != only_) continue;
-      if (rules_.filter.accepts(found.name)) out_.files.push_back(std::move(found));
+      const Result<bool> wanted = rules_.filter.accepts(found.name);
+      if (!wanted) out_.unreadable.push_back(wanted.error());
+      if (wanted && *wanted) out_.files.push_back(std::move(found));
     }
   }
 
@@ -83,11 +86,7 @@ class Walk {
 };
 
 int compare_texts(std::string_view a, std::string_view b, bool ignore_case) {
-  if (!ignore_case) return a.compare(b);
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
-  const auto before = [&](char x, char y) { return lower(x) < lower(y); };
-  if (std::ranges::lexicographical_compare(a, b, before)) return -1;
-  return std::ranges::lexicographical_compare(b, a, before) ? 1 : 0;
+  return ignore_case ? ascii_lower(a).compare(ascii_lower(b)) : a.compare(b);
 }
 
 // Below zero: `a` comes first.
@@ -115,18 +114,18 @@ bool is_our_own(std::string_view base) {
          base.starts_with(".drom-");
 }
 
-bool Filter::accepts(std::string_view name) const {
+Result<bool> Filter::accepts(std::string_view name) const {
   const std::string base(base_of(name));
   // A name need not be UTF-8. Each other byte of it matches what any character matches.
-  // A file whose name exhausts a pattern is left alone.
-  const auto gives = [&](const expr::Regex& pattern, bool wanted) {
-    const Result<bool> found = pattern.matches_all(valid_utf8(base));
-    return found && *found == wanted;
-  };
-  if (exclude && !gives(*exclude, false)) return false;
+  for (const std::optional<expr::Regex>* const pattern : {&exclude, &include}) {
+    if (!*pattern) continue;
+    Result<bool> found = (*pattern)->matches_all(valid_utf8(base));
+    if (!found) found.error().what.insert(0, "'" + valid_utf8(name) + "': ");
+    if (!found) return found;
+    if (*found == (pattern == &exclude)) return false;
+  }
   if (!excluded_extensions.empty() && has_extension(base, excluded_extensions)) return false;
   if (any_ant(ant_exclude, name, ant_case_sensitive)) return false;
-  if (include && !gives(*include, true)) return false;
   if (!extensions.empty() && !has_extension(base, extensions)) return false;
   return ant_include.empty() || any_ant(ant_include, name, ant_case_sensitive);
 }

@@ -25,7 +25,8 @@ struct Filter {
   std::vector<std::string> extensions;  // without dot; empty: all
   std::vector<std::string> excluded_extensions;
 
-  bool accepts(std::string_view name) const;
+  // Fails for a name that exhausts a pattern.
+  Result<bool> accepts(std::string_view name) const;
 };
 
 struct SortRule {
@@ -53,7 +54,7 @@ struct ScanRules {
 // Has no limit: any number of files can stay in place, and a new one can be behind them.
 struct Scan {
   std::vector<FileInfo> files;
-  std::vector<Error> unreadable;  // subfolders
+  std::vector<Error> unreadable;  // subfolders and files that are left out
 };
 
 // `only`: when not empty, the one name that is wanted.

@@ -19,6 +19,7 @@ Result<ExpressionPtr> compiled(std::string_view option, std::string_view text) {
   if (!out)
     return Error(ErrorKind::config, std::string(option) + ": " + error.what, error.hint,
                  error.cause);
+  out->written_as.names_file = true;
   return out;
 }
 

@@ -30,6 +30,12 @@ Result<void> check_labelled(const Value& value);
 // are passed on as they are. `label` is the name under which they have come.
 Bytes received_text(Bytes bytes, std::string_view charset, std::string_view label = {});
 
+// What must be a text, as the name of a file. If it is none, it can only be passed on.
+inline Value text_or_undecoded(std::string_view data) {
+  if (find_invalid_utf8(data) == kNone) return data;
+  return Bytes::labelled(Bytes(std::string(data)));
+}
+
 // A header or a key, which names no charset. Nothing is lost either way.
 template <class Text>
 Value text_or_bytes(Text&& data) {

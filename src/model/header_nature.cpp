@@ -1,4 +1,5 @@
 #include "model/header_nature.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -118,9 +119,7 @@ bool is_secret(std::string_view name) {
 
 HeaderNature classify(std::string_view name) {
   std::array<char, kNameMax> letters{};
-  std::ranges::transform(name, letters.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-  });
+  std::ranges::transform(name, letters.begin(), small_letter);
   const std::string_view lower(letters.data(), name.size());
   const auto* const known =
       std::lower_bound(kKnown.begin(), kKnown.end(), Known{lower, plain}, shorter);

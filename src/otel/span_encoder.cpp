@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "config/secrets.hpp"
 #include "generated/header_names.hpp"
 #include "spi/call_id.hpp"
@@ -75,7 +76,7 @@ void note_message(const Exchange& exchange, SpanNotes& notes) {
 }
 
 bool is_letter_at(std::string_view text, size_t at) {
-  return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
+  return at < text.size() && is_letter_or_digit(text[at]);
 }
 
 }  // namespace

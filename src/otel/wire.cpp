@@ -99,10 +99,7 @@ std::string_view valid_text(std::string_view text, size_t characters_max, std::s
   if (text.size() / 4 > characters_max) text = text.substr(0, 4 * characters_max);
   if (find_invalid_utf8(text) != std::string_view::npos) text = buffer = valid_utf8(text);
   if (text.size() <= characters_max) return text;
-  size_t end = 0;
-  for (size_t count = 0; end < text.size(); ++end)
-    if (!is_utf8_tail(text[end]) && ++count > characters_max) break;
-  return text.substr(0, end);
+  return text.substr(0, character_offset(text, characters_max));
 }
 
 Envelope::Envelope(const Attributes& resource) {

@@ -5,6 +5,7 @@
 #include <set>
 #include <span>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
 #include "drom/base/json.hpp"
@@ -140,8 +141,7 @@ bool are_regrouped(const std::vector<const Effect*>& missing,
 
 bool has_word(std::string_view text, std::string_view word) {
   const auto in_word = [&](size_t at) {
-    return at < text.size() &&
-           (std::isalnum(static_cast<unsigned char>(text[at])) || text[at] == '_');
+    return at < text.size() && (is_letter_or_digit(text[at]) || text[at] == '_');
   };
   for (size_t at = 0; at + word.size() <= text.size(); ++at)
     if (iequals(text.substr(at, word.size()), word) && !in_word(at - 1) &&

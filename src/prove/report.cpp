@@ -19,8 +19,7 @@ constexpr std::array kAlwaysAssumed = {
 std::string indented(std::string_view text, size_t margin) {
   std::string out;
   while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    const std::string_view line = take_field(text, '\n');
     out.append(margin, ' ').append(line) += '\n';
   }
   return out;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/text.hpp"
 #include "drom/base/json.hpp"
 
 namespace drom::prove {
@@ -17,8 +18,8 @@ YamlNode tree_of(const Document& document) {
 }
 
 std::string scalar_text(const std::string& text, bool plain) {
-  const bool safe = !text.empty() && std::isalnum(static_cast<unsigned char>(text[0])) &&
-                    !text.ends_with(':') && !text.ends_with(' ') &&
+  const bool safe = !text.empty() && is_letter_or_digit(text[0]) && !text.ends_with(':') &&
+                    !text.ends_with(' ') &&
                     text.find_first_of(",[]{}#?\n\"") == std::string::npos && !text.contains(": ");
   const bool negative =
       text.size() > 1 && text[0] == '-' && std::isdigit(static_cast<unsigned char>(text[1]));

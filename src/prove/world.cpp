@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
 #include "drom/rt/unit_of_work.hpp"
@@ -58,10 +59,7 @@ milliseconds World::now() const {
 }
 
 void World::disguise(std::string& text) const {
-  text = mask(std::move(text));
-  const std::string folder = trial.folder + "/test";
-  for (size_t at = text.find(folder); at != std::string::npos; at = text.find(folder, at))
-    text.replace(at, folder.size(), "{{test.dir}}");
+  text = replace_all(mask(std::move(text)), trial.folder + "/test", "{{test.dir}}");
 }
 
 void World::record(Event event) {

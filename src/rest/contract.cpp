@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.hpp"
 #include "drom/model/headers.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "rest/openapi_document.hpp"
@@ -81,8 +82,7 @@ class ContractReader {
 
   // As Camel makes it: GENOPID_GET.orders._id_
   static std::string made_id(const std::string& path, const std::string& verb) {
-    std::string out = "GENOPID_";
-    for (const char c : verb) out += static_cast<char>(c - 'a' + 'A');
+    std::string out = "GENOPID_" + ascii_upper(verb);
     for (const char c : path) out += c == '/' ? '.' : c == '{' || c == '}' ? '_' : c;
     return out;
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "rest/model.hpp"
 #include "spi/alias.hpp"
 #include "spi/endpoint_support.hpp"
@@ -129,8 +130,7 @@ void become_http(AliasUse& use) {
   if (reported.has_errors()) return;
   std::string_view rest = use.config.text("method");
   const auto next = [&] {
-    const std::string_view part = rest.substr(0, rest.find(':'));
-    rest.remove_prefix(std::min(rest.size(), part.size() + 1));
+    const std::string_view part = take_field(rest, ':');
     return part;
   };
   const std::string method(next());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "rest/contract.hpp"
 
@@ -219,7 +220,7 @@ class ModelReader {
     if (operation.options.given("routeId")) return operation.options.text("routeId");
     std::string base = "rest-" + operation.method;
     for (const char c : operation.path) {
-      const bool word = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+      const bool word = is_letter_or_digit(c);
       if (word)
         base += c;
       else if (!base.ends_with('-'))

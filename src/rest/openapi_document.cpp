@@ -5,6 +5,7 @@
 
 #include "base/charset.hpp"
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "config/yaml_tree.hpp"
@@ -69,11 +70,7 @@ Value tree(const YamlNode& node, std::string_view name) {
 
 // Unescapes a JSON pointer in a URI: %7B, then ~1 and ~0 (RFC 6901).
 std::string unescape(std::string_view text) {
-  std::string out = percent_decode(text);
-  for (const auto& [escape, letter] : {std::pair{"~1", "/"}, std::pair{"~0", "~"}})
-    for (size_t at = out.find(escape); at != std::string::npos; at = out.find(escape, at + 1))
-      out.replace(at, 2, letter);
-  return out;
+  return replace_all(replace_all(percent_decode(text), "~1", "/"), "~0", "~");
 }
 
 const Value* element(const Value* of, const std::string& token) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
+#include "base/text.hpp"
 #include "spi/engine_task.hpp"
 
 namespace drom {
@@ -25,17 +27,12 @@ async<Result<milliseconds>> purge_claims(std::string name, ClaimStore& store, Sh
 }  // namespace
 
 std::string ticket_bound(WallTime now) {
-  const std::string digits =
-      std::to_string(std::chrono::floor<milliseconds>(now.time_since_epoch()).count());
-  return std::string(kTimeDigits - std::min(kTimeDigits, digits.size()), '0') + digits;
+  return zero_padded(static_cast<uint64_t>(now.time_since_epoch() / milliseconds(1)), kTimeDigits);
 }
 
 std::string new_ticket(WallTime expiry) {
-  std::string out = ticket_bound(expiry) + '-';
   // The engine's generator is predictable from its output.
-  for (const uint64_t bits : {entropy_seed(), entropy_seed()})
-    for (unsigned shift = 0; shift < 64; shift += 4) out += kHex[bits >> shift & 15];
-  return out;
+  return ticket_bound(expiry) + '-' + hex_number(entropy_seed()) + hex_number(entropy_seed());
 }
 
 bool is_ticket(std::string_view text) {

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "base/not_found.hpp"
+#include "base/text.hpp"
 #include "base/thrown.hpp"
 
 namespace drom {
@@ -160,13 +161,6 @@ const JavaClass* find_class(std::string_view name) {
   for (const JavaClass& entry : kClasses)
     if (entry.name == simple) return &entry;
   return nullptr;
-}
-
-bool has_prefix_ignoring_case(std::string_view text, std::string_view lower_prefix) {
-  if (text.size() < lower_prefix.size()) return false;
-  return std::equal(lower_prefix.begin(), lower_prefix.end(), text.begin(), [](char p, char c) {
-    return p == (c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c);
-  });
 }
 
 // SQLSTATE: five digits or capitals, at least one digit. The codes of guesses look alike.

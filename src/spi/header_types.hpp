@@ -9,6 +9,7 @@
 #include <limits>
 #include <map>
 
+#include "base/text.hpp"
 #include "base/widened.hpp"
 #include "drom/model/headers.hpp"
 
@@ -26,8 +27,7 @@ class HeaderTypes {
   void read(const Headers& headers) {
     std::string_view text = headers.text(kHeaderTypes);
     while (!text.empty()) {
-      const std::string_view line = text.substr(0, text.find('\n'));
-      text.remove_prefix(std::min(text.size(), line.size() + 1));
+      const std::string_view line = take_field(text, '\n');
       if (const size_t space = line.find(' '); space != std::string_view::npos)
         note(line.substr(space + 1), line.substr(0, space));
     }

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "base/byte_order.hpp"
+#include "base/hex.hpp"
+#include "base/text.hpp"
 #include "model/attachment.hpp"
 
 namespace drom {
@@ -15,20 +18,9 @@ constexpr std::string_view kLowerHex = "0123456789abcdef";
 // lint: allow(global) Log::write() has no other way to its exchange
 constinit thread_local const SpanContext* logged_span = nullptr;
 
-std::string_view without_blanks(std::string_view text) {
-  const size_t first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") + 1 - first);
-}
-
 std::optional<uint64_t> lower_hex_number(std::string_view digits) {
-  uint64_t out = 0;
-  for (const char c : digits) {
-    const bool decimal = c >= '0' && c <= '9';
-    if (!decimal && (c < 'a' || c > 'f')) return std::nullopt;
-    out = out << 4U | static_cast<uint64_t>(decimal ? c - '0' : c - 'a' + 10);
-  }
-  return out;
+  if (digits.find_first_not_of(kLowerHex) != kNone) return std::nullopt;
+  return from_hex(digits).transform(big_endian);
 }
 
 bool is_state_member(std::string_view member) {
@@ -75,7 +67,7 @@ bool names_own_context(const Headers& headers, const Trace& trace) {
 }  // namespace
 
 std::optional<SpanContext> parse_traceparent(std::string_view text) {
-  text = without_blanks(text);
+  text = trim(text);
   if (text.size() < kTraceparentSize || text.starts_with("ff")) return std::nullopt;
   for (const size_t field : {kTraceIdAt, kSpanIdAt, kTraceFlagsAt})
     if (text[field - 1] != '-') return std::nullopt;
@@ -111,9 +103,8 @@ std::string checked_tracestate(std::string_view text) {
   std::vector<std::string_view> members;
   size_t bytes = 0;  // with a comma behind each member
   while (!text.empty()) {
-    const std::string_view field = text.substr(0, text.find(','));
-    text.remove_prefix(std::min(text.size(), field.size() + 1));
-    const std::string_view member = without_blanks(field);
+    const std::string_view field = take_field(text, ',');
+    const std::string_view member = trim(field);
     if (member.empty()) continue;
     if (members.size() == kStateMembersMax || !is_state_member(member)) return {};
     members.push_back(member);

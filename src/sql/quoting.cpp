@@ -3,17 +3,13 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "sql/dialect/syntax.hpp"
 
 namespace drom::sql {
 namespace {
 
 using EnclosedKind = Enclosed::Kind;
-
-bool is_identifier_byte(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  return std::isalnum(byte) != 0 || c == '_' || byte > 127;
-}
 
 size_t size_through(std::string_view text, std::string_view closing, size_t from) {
   const size_t at = text.find(closing, from);
@@ -59,7 +55,7 @@ size_t comment_size(std::string_view text, const Syntax* syntax) {
 size_t dollar_quoted_size(std::string_view text) {
   if (text.size() > 1 && std::isdigit(static_cast<unsigned char>(text[1])) != 0) return 0;
   size_t at = 1;
-  while (at < text.size() && is_identifier_byte(text[at])) ++at;
+  while (at < text.size() && is_word_byte(text[at])) ++at;
   return text.substr(at, 1) == "$" ? size_through(text, text.substr(0, at + 1), at + 1) : 0;
 }
 
@@ -68,7 +64,7 @@ size_t dollar_quoted_size(std::string_view text) {
 Enclosed enclosed_at(std::string_view sql, size_t at, const Syntax* syntax) {
   const std::string_view rest = sql.substr(at);
   const auto follows_word = [&](size_t from) {
-    return from > 0 && (is_identifier_byte(sql[from - 1]) || sql[from - 1] == '$');
+    return from > 0 && (is_word_byte(sql[from - 1]) || sql[from - 1] == '$');
   };
   const bool tagged = !syntax || syntax->tagged_texts;
   const char c = rest[0];

@@ -4,7 +4,7 @@
 #include <array>
 #include <cctype>
 
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "rt/route_units.hpp"
 #include "sql/quoting.hpp"
 
@@ -21,7 +21,7 @@ std::string take_word(std::string_view& text) {
   while (!text.empty()) {
     const auto c = static_cast<unsigned char>(text.front());
     size_t length = 1;
-    if (std::isalnum(c) != 0 || c == '_')
+    if (is_letter_or_digit(c, "_"))
       word += small_letter(c);
     else if (!word.empty())
       break;

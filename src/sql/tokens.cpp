@@ -9,11 +9,6 @@
 namespace drom::sql {
 namespace {
 
-bool is_name_part(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  return std::isalnum(byte) != 0 || c == '_' || byte > 127;
-}
-
 size_t end_of(std::string_view text, std::string_view closing, size_t from) {
   const size_t at = text.find(closing, from);
   return at == std::string_view::npos ? text.size() : at + closing.size();
@@ -26,7 +21,7 @@ size_t word_size(std::string_view text, size_t begin, const Syntax* syntax) {
     const Enclosed enclosed = enclosed_at(text, at, syntax);
     if (enclosed.kind == Enclosed::Kind::name)
       at += enclosed.size;
-    else if (!enclosed && (is_name_part(text[at]) || text[at] == '.' || text[at] == '$'))
+    else if (!enclosed && (is_word_byte(text[at]) || text[at] == '.' || text[at] == '$'))
       ++at;
     else if (enclosed.kind == Enclosed::Kind::text &&
              is_one_of(text.substr(begin, at - begin), "e"))

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "app/property_files.hpp"
+#include "base/text.hpp"
 #include "config/secrets.hpp"
 #include "net/http/client/status_error.hpp"
 #include "outbox/relay/fail_once.hpp"
@@ -27,9 +28,7 @@ std::string plain_web_address(std::string_view address, std::string_view default
   if (const size_t at = host.rfind('@'); at != std::string_view::npos) host.remove_prefix(at + 1);
   if (host.ends_with(default_port)) host.remove_suffix(default_port.size());
   if (path.ends_with('/')) path.remove_suffix(1);
-  std::string out;
-  for (const char c : host) out += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out.append(path);
+  return ascii_lower(host).append(path);
 }
 
 Error error_of_status(const std::string& uri, int status, const Object& headers) {
@@ -197,8 +196,8 @@ std::vector<std::string> texts(const YamlNode* node) {
 }
 
 const std::vector<YamlEntry>& entries(const YamlNode* node) {
-  static const std::vector<YamlEntry> kNone;
-  return node ? node->entries : kNone;
+  static const std::vector<YamlEntry> kEmpty;
+  return node ? node->entries : kEmpty;
 }
 
 bool expects_failure(const YamlNode& expected) {

@@ -70,6 +70,7 @@ class Expression {
     std::shared_ptr<const Location> where;
     const char* identifier = nullptr;  // "the key", if no part of the result may be missing
     bool is_shown = false;             // only people read the result, so bytes need not be text
+    bool names_file = false;           // a name can have any bytes
   };
   mutable WrittenAs written_as;
 

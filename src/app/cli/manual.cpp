@@ -4,7 +4,6 @@
 #include <filesystem>
 
 #include "app/cli/manual_search.hpp"
-#include "base/letter_case.hpp"
 #include "base/text.hpp"
 #include "config/error_codes.hpp"
 #include "dsl/reference.hpp"

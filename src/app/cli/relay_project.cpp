@@ -16,11 +16,6 @@ YamlNode read_choices(const ProjectFiles& files) {
       .value_or(YamlNode());
 }
 
-void replace_each(std::string& text, const std::string& old, const std::string& with) {
-  for (size_t at = text.find(old); at != kNone; at = text.find(old, at + with.size()))
-    text.replace(at, old.size(), with);
-}
-
 }  // namespace
 
 bool has_choices(const ProjectFiles& files) { return files.contains(kChoicesFile); }
@@ -56,7 +51,7 @@ Result<ProjectFiles> fit_relay(const ProjectFiles& files, RelayChoices chosen) {
              outbox::own_table_ddl(sql::dialect_named(database), "outbox_events");
     for (const YamlEntry& old : all.find("texts")->entries)
       if (const auto with = texts.find(old.name); with != texts.end())
-        replace_each(text, old.value.text, with->second);
+        text = replace_all(text, old.value.text, with->second);
   }
   return out;
 }

@@ -203,6 +203,20 @@ const Type* match(const Type& writer, const Type& reader) {
   return rank(best) < 3 ? best : nullptr;
 }
 
+std::string to_binary(const std::string& digits, bool negative) {
+  std::string out(digits.size() / 2 + 1, '\0');
+  for (const char digit : digits) {
+    unsigned carry = digit - '0';
+    for (size_t i = out.size(); i-- > 0; carry >>= 8) {
+      carry += static_cast<uint8_t>(out[i]) * 10U;
+      out[i] = static_cast<char>(carry);
+    }
+  }
+  if (negative) negate(out);
+  while (out.size() > 1 && out[0] == ((out[1] & 0x80) ? '\xFF' : '\0')) out.erase(0, 1);
+  return out;
+}
+
 void negate(std::string& number) {
   unsigned carry = 1;
   for (size_t i = number.size(); i-- > 0; carry >>= 8) {

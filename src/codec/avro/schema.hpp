@@ -102,6 +102,8 @@ const Type* match(const Type& writer, const Type& reader);
 
 // Negates a big-endian two's complement number.
 void negate(std::string& number);
+// The shortest such number with these decimal digits.
+std::string to_binary(const std::string& digits, bool negative);
 // Such a number, divided by 10^scale. The time grows with the square of its size.
 Value to_decimal(std::string number, size_t scale);
 

@@ -48,21 +48,6 @@ bool has_other_unit(const Type& type, int64_t number) {
          (seconds < kApril1970 && count >= kSecondsOf2001);
 }
 
-// The shortest big-endian two's complement.
-std::string to_binary(const std::string& digits, bool negative) {
-  std::string out(digits.size() / 2 + 1, '\0');
-  for (const char digit : digits) {
-    unsigned carry = digit - '0';
-    for (size_t i = out.size(); i-- > 0; carry >>= 8) {
-      carry += static_cast<uint8_t>(out[i]) * 10U;
-      out[i] = static_cast<char>(carry);
-    }
-  }
-  if (negative) negate(out);
-  while (out.size() > 1 && out[0] == ((out[1] & 0x80) ? '\xFF' : '\0')) out.erase(0, 1);
-  return out;
-}
-
 class Writer {
  public:
   explicit Writer(size_t bytes_max) : walk_("cannot write Avro", bytes_max) {}

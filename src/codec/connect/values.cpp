@@ -25,21 +25,16 @@ std::pair<int64_t, int64_t> divided(int64_t number, int64_t by) {
   return rest < 0 ? std::pair(number / by - 1, rest + by) : std::pair(number / by, rest);
 }
 
-void append_padded(std::string& out, uint64_t number, size_t digits) {
-  const std::string text = std::to_string(number);
-  out.append(digits - std::min(digits, text.size()), '0').append(text);
-}
-
 // The hours can be negative, or more than 24.
 std::string clock_text(int64_t count, int digits) {
   std::string out = count < 0 ? "-" : "";
   const uint64_t all = count < 0 ? 0 - static_cast<uint64_t>(count) : static_cast<uint64_t>(count);
   const auto unit = static_cast<uint64_t>(per_second(digits));
-  append_padded(out, all / unit / 3600, 2);
-  append_padded(out += ':', all / unit / 60 % 60, 2);
-  append_padded(out += ':', all / unit % 60, 2);
+  out += zero_padded(all / unit / 3600, 2);
+  out += ':' + zero_padded(all / unit / 60 % 60, 2);
+  out += ':' + zero_padded(all / unit % 60, 2);
   if (all % unit == 0) return out;
-  append_padded(out += '.', all % unit, static_cast<size_t>(digits));
+  out += '.' + zero_padded(all % unit, static_cast<size_t>(digits));
   out.resize(out.find_last_not_of('0') + 1);
   return out;
 }
@@ -50,9 +45,9 @@ std::string date_text(int64_t days, std::string_view clock = {}) {
   const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(rest))};
   const int64_t year = cycles * 400 + static_cast<int>(date.year());
   std::string out;
-  append_padded(out, static_cast<uint64_t>(year > 0 ? year : 1 - year), 4);
-  append_padded(out += '-', static_cast<unsigned>(date.month()), 2);
-  append_padded(out += '-', static_cast<unsigned>(date.day()), 2);
+  out += zero_padded(static_cast<uint64_t>(year > 0 ? year : 1 - year), 4);
+  out += '-' + zero_padded(static_cast<unsigned>(date.month()), 2);
+  out += '-' + zero_padded(static_cast<unsigned>(date.day()), 2);
   return out.append(clock).append(year > 0 ? "" : " BC");
 }
 

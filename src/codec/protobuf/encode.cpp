@@ -3,6 +3,7 @@
 #include <google/protobuf/util/json_util.h>
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "codec/protobuf/convert.hpp"
 #include "codec/protobuf/editions.hpp"
@@ -86,8 +87,7 @@ class Encoder {
 
   void mask(pb::Message& message, std::string_view text) {
     while (!text.empty() && walk_.ok()) {
-      const std::string_view path = text.substr(0, text.find(','));
-      text.remove_prefix(std::min(text.size(), path.size() + 1));
+      const std::string_view path = take_field(text, ',');
       if (!path.empty() && walk_.spend(sizeof(std::string)))
         item(message, message.GetDescriptor()->field(0), snake_case(path));
     }

@@ -2,6 +2,7 @@
 // refused when the routes are loaded.
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "connectors/amqp/options.hpp"
 #include "spi/option_sides.hpp"
 #include "spi/step_support.hpp"
@@ -17,7 +18,7 @@ constexpr size_t kCorrelIdBytes = 24;
 
 bool is_name(const std::string& text, size_t size_max, std::string_view signs) {
   return text.size() <= size_max && std::ranges::all_of(text, [signs](char c) {
-           return std::isalnum(static_cast<unsigned char>(c)) != 0 || signs.contains(c);
+           return is_letter_or_digit(c) || signs.contains(c);
          });
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "expr/guess.hpp"
@@ -53,21 +54,7 @@ bool instructs_broker(std::string_view name) {
          name == "scheduledJobId";
 }
 
-std::string replaced(std::string text, std::string_view from, std::string_view to) {
-  std::string out;
-  size_t done = 0;
-  for (size_t at = 0; (at = text.find(from, done)) != std::string::npos; done = at + from.size())
-    out.append(text, done, at - done).append(to);
-  if (done == 0) return text;
-  return out.append(text, done);
-}
-
-std::string hex(std::string_view raw) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string out;
-  for (const unsigned char c : raw) out.append({kDigits[c / 16], kDigits[c % 16]});
-  return out;
-}
+std::string hex(std::string_view raw) { return ascii_upper(to_hex(raw)); }
 
 // A broker that cannot decode a string closes the connection.
 std::string valid_text(std::string text) {
@@ -80,7 +67,7 @@ Data id_data(const std::string& text, const PeerTraits& peer) {
   if (text.starts_with(kBinaryId))
     if (const auto raw = from_hex(text.substr(kBinaryId.size()))) return Data::binary(*raw);
   if (peer.typed_ids && text.starts_with(kUuidId)) {
-    const auto raw = from_hex(replaced(text.substr(kUuidId.size()), "-", ""));
+    const auto raw = from_hex(replace_all(text.substr(kUuidId.size()), "-", ""));
     if (raw && raw->size() == 16) return Data::uuid(*raw);
   }
   uint64_t number = 0;
@@ -200,8 +187,7 @@ Result<void> write_properties(const Headers& headers, const std::string& content
     if (is_field(name) || (is_type ? is_local_header(entry) : stays_behind(entry))) continue;
     if (entry.origin != HeaderOrigin::route && instructs_broker(name)) continue;
     std::string key = valid_text(name);
-    if (options.encode_names)
-      key = replaced(replaced(std::move(key), ".", "_DOT_"), "-", "_HYPHEN_");
+    if (options.encode_names) key = replace_all(replace_all(key, ".", "_DOT_"), "-", "_HYPHEN_");
     if (!is_trace_header(name, value)) {
       bytes += key.size() + value.raw().size();
       ++count;
@@ -374,8 +360,7 @@ Result<Message> from_wire(WireMessage& wire, const std::string& destination,
   out.headers.reserve(properties.size() / 2 + 10);
   for (size_t i = 0; i < properties.size(); i += 2) {
     std::string name = valid_text(properties[i].bytes);
-    if (options.encode_names)
-      name = replaced(replaced(std::move(name), "_DOT_", "."), "_HYPHEN_", "-");
+    if (options.encode_names) name = replace_all(replace_all(name, "_DOT_", "."), "_HYPHEN_", "-");
     if (name.empty() || is_engine_header(name) || is_field(name)) continue;
     out.headers.set(name, amqp::to_value(properties[i + 1]),
                     instructs_broker(name) ? HeaderOrigin::parameter : received_origin(name));

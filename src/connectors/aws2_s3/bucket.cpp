@@ -6,6 +6,7 @@
 
 #include "base/error_reason.hpp"
 #include "base/not_found.hpp"
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "connectors/aws2_s3/metadata.hpp"
@@ -112,7 +113,7 @@ Result<std::string> bucket_name(const std::string& text) {
     name = arn->resource;
   }
   // Old buckets and other servers have capitals and underscores.
-  const auto outer = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
+  const auto outer = [](char c) { return is_letter_or_digit(c); };
   const auto inner = [&](char c) { return outer(c) || c == '-' || c == '.' || c == '_'; };
   if (name.empty() || name.size() > kBucketBytesMax || !outer(name.front()) ||
       !outer(name.back()) || !std::ranges::all_of(name, inner))

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "net/aws/names.hpp"
 
@@ -14,7 +15,7 @@ constexpr size_t kTopicNameMax = 256;
 Result<Address> checked(Address address, const std::string& kind, size_t length_max) {
   std::string_view stem = address.name;
   if (address.is_fifo()) stem.remove_suffix(std::string_view(".fifo").size());
-  const auto allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-'; };
+  const auto allowed = [](char c) { return is_letter_or_digit(c, "_-"); };
   if (!stem.empty() && address.name.size() <= length_max && std::ranges::all_of(stem, allowed))
     return address;
   return Error(

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "broker/message.hpp"
 #include "drom/base/json.hpp"
@@ -20,9 +21,7 @@ constexpr size_t kShownNameMax = 60;
 constexpr const char* kBooleanType = "Number.Boolean";  // from Camel
 
 bool is_attribute_name(std::string_view name) {
-  const auto allowed = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '_' || c == '-' || c == '.';
-  };
+  const auto allowed = [](char c) { return is_letter_or_digit(c, "_-."); };
   return !name.empty() && name.size() <= kAttributeNameMax && std::ranges::all_of(name, allowed) &&
          name.front() != '.' && name.back() != '.' && !name.contains("..") &&
          !iequals(name.substr(0, 4), "AWS.") && !iequals(name.substr(0, 7), "Amazon.");

@@ -1,10 +1,11 @@
 // Connection strings and shared access signatures.
-#include <openssl/hmac.h>
 
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "connectors/azure_servicebus/options.hpp"
+#include "login/crypto.hpp"
 #include "net/http/wire/url.hpp"
 
 namespace drom::servicebus {
@@ -74,8 +75,7 @@ Result<Access> parse_connection_string(std::string_view text) {
       {"OperationTimeout", &timeout},
       {"ConnectionIdleTimeout", &idle_timeout}};
   for (int number = 1; !trimmed(text).empty(); ++number) {
-    const std::string_view part = text.substr(0, text.find(';'));
-    text.remove_prefix(std::min(text.size(), part.size() + 1));
+    const std::string_view part = take_field(text, ';');
     if (trimmed(part).empty()) continue;
     const size_t sign = part.find('=');
     const auto* const known = std::ranges::find_if(
@@ -116,14 +116,11 @@ std::string make_token(const Access& access, std::string_view audience, int64_t 
   if (!access.signature.empty()) return access.signature;
   const std::string expiry = std::to_string(expiry_s);
   const std::string text = escaped(audience) + "\n" + expiry;
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned int size = 0;
   // The key looks like Base64, but the service signs with its text.
-  HMAC(EVP_sha256(), access.key.data(), static_cast<int>(access.key.size()),
-       reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest, &size);
+  const std::string digest = login::hmac(access.key, text);
   return "SharedAccessSignature sr=" + escaped(audience) +
-         "&sig=" + escaped(encode_base64({reinterpret_cast<const char*>(digest), size})) +
-         "&se=" + expiry + "&skn=" + escaped(access.key_name);
+         "&sig=" + escaped(encode_base64(digest)) + "&se=" + expiry +
+         "&skn=" + escaped(access.key_name);
 }
 
 }  // namespace drom::servicebus

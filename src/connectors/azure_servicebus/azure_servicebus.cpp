@@ -1,4 +1,5 @@
 // The component azure-servicebus: its options and its endpoint.
+#include "base/text.hpp"
 #include "connectors/azure_servicebus/options.hpp"
 #include "credentials/login.hpp"
 #include "net/stream/tls.hpp"
@@ -206,9 +207,7 @@ Result<void> read_entity(const Config& config, BuildContext& context, Options& o
   name.erase(name.find_last_not_of('/') + 1);
   const std::string& entity = out.access.entity;
   if (name.empty()) name = entity;
-  const auto allowed = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view("._-/~").contains(static_cast<char>(c));
-  };
+  const auto allowed = [](char c) { return is_letter_or_digit(c, "._-/~"); };
   if (name.empty() || name.size() > kNameMax || !std::ranges::all_of(name, allowed))
     return wrong("azure-servicebus needs the name of a queue or topic",
                  "a name has letters, digits and . _ - /; the option subQueue reads dead letters");

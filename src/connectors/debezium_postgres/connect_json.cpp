@@ -9,6 +9,7 @@
 #include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
+#include "codec/avro/schema.hpp"
 #include "connectors/debezium_postgres/values.hpp"
 #include "drom/base/json.hpp"
 
@@ -69,8 +70,7 @@ int64_t take_date(std::string_view& text) {
 }
 
 std::string padded(int64_t number, size_t digits) {
-  const std::string text = std::to_string(number);
-  return std::string(digits - std::min(digits, text.size()), '0') + text;
+  return zero_padded(static_cast<uint64_t>(number), digits);
 }
 
 std::string fraction(int64_t us, size_t digits_min) {
@@ -81,29 +81,9 @@ std::string fraction(int64_t us, size_t digits_min) {
 
 // The big-endian two's complement of the digits in `text`, as Java's BigInteger has it.
 std::string unscaled(std::string_view text) {
-  std::string out(1, '\0');  // the lowest byte first, and a zero last
-  for (const char c : text) {
-    if (!is_digit(c)) continue;
-    auto carry = static_cast<unsigned>(c - '0');
-    for (char& byte : out) {
-      carry += 10U * static_cast<unsigned char>(byte);
-      byte = static_cast<char>(carry);
-      carry >>= 8U;
-    }
-    if (out.back() != 0) out += '\0';
-  }
-  if (text.find_first_of("-(") != kNone) {
-    bool carry = true;
-    for (char& byte : out) {
-      byte = static_cast<char>(~byte + (carry ? 1 : 0));
-      carry = carry && byte == 0;
-    }
-  }
-  while (out.size() > 1 && static_cast<signed char>(out.back()) ==
-                               (static_cast<signed char>(out[out.size() - 2]) < 0 ? -1 : 0))
-    out.pop_back();
-  std::ranges::reverse(out);
-  return encode_base64(out);
+  std::string digits(text);
+  std::erase_if(digits, std::not_fn(is_digit));
+  return encode_base64(avro::to_binary(digits, text.find_first_of("-(") != kNone));
 }
 
 // As Double.toString().

@@ -80,17 +80,9 @@ Result<Value> answered_body(const Object& answer, const Value& sent) {
 // JSON allows these characters in a string, but Node's readline or Python's splitlines() ends a
 // line there.
 void escape_unicode_line_ends(std::string& json) {
-  constexpr std::pair<std::string_view, std::string_view> kEscapes[] = {
-      {"\u0085", "\\u0085"}, {"\u2028", "\\u2028"}, {"\u2029", "\\u2029"}};
-  for (const auto& [raw, escape] : kEscapes) {
-    std::string out;
-    size_t copied = 0;
-    for (size_t at = json.find(raw); at != std::string::npos; at = json.find(raw, copied)) {
-      out.append(json, copied, at - copied).append(escape);
-      copied = at + raw.size();
-    }
-    if (copied > 0) json = std::move(out.append(json, copied));
-  }
+  for (const auto& [raw, escape] :
+       {std::pair("\u0085", "\\u0085"), {"\u2028", "\\u2028"}, {"\u2029", "\\u2029"}})
+    if (json.contains(raw)) json = replace_all(json, raw, escape);
 }
 
 }  // namespace

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "model/header_nature.hpp"
 #include "net/http/wire/header_rules.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "codec/options.hpp"
 #include "codec/protobuf/proto_text.hpp"
@@ -40,8 +40,8 @@ Result<std::string> read_address(const Config& config, Transport& out) {
   const size_t colon = address.rfind(':');
   out.host = address.substr(0, colon);
   const bool ipv6 = out.host.starts_with('[') && out.host.ends_with(']');
-  const auto fits = [&](unsigned char c) {
-    return std::isalnum(c) ||
+  const auto fits = [&](char c) {
+    return is_letter_or_digit(c) ||
            std::string_view(ipv6 ? "[:.]" : "._-").contains(static_cast<char>(c));
   };
   uint16_t port = 0;

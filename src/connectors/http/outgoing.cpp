@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "model/attachment.hpp"
 #include "model/header_nature.hpp"
 #include "model/typed_body.hpp"

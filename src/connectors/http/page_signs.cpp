@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/letter_case.hpp"
 #include "base/text.hpp"
 
 namespace drom::http {

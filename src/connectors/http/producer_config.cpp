@@ -5,6 +5,7 @@
 
 #include "base/base64.hpp"
 #include "base/text.hpp"
+#include "base/to_number.hpp"
 #include "codec/options.hpp"
 #include "credentials/oauth.hpp"
 #include "drom/model/headers.hpp"
@@ -24,18 +25,11 @@ Result<std::vector<std::pair<int, int>>> read_statuses(std::string_view text) {
   const Error wrong(ErrorKind::config, "okStatusCodeRange cannot be '" + std::string(text) + "'",
                     "write codes and ranges, as in 200-299,304");
   while (!text.empty()) {
-    const std::string_view part = text.substr(0, text.find(','));
-    text.remove_prefix(std::min(text.size(), part.size() + 1));
-    int low = 0;
-    const auto [end, error] = std::from_chars(part.data(), part.data() + part.size(), low);
-    if (error != std::errc()) return wrong;
-    int high = low;
-    const char* const last = part.data() + part.size();
-    if (end != last) {
-      if (*end != '-') return wrong;
-      const auto [stop, error_high] = std::from_chars(end + 1, last, high);
-      if (error_high != std::errc() || stop != last) return wrong;
-    }
+    const std::string_view part = take_field(text, ',');
+    const size_t dash = part.find('-');
+    int low = 0, high = 0;
+    if (!to_number(part.substr(0, dash), low) || !to_number(part.substr(dash + 1), high))
+      return wrong;
     if (low < 100 || high > 599 || high < low) return wrong;
     out.emplace_back(low, high);
   }

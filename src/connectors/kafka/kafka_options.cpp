@@ -346,10 +346,7 @@ Result<void> check_producer_times(const Reader& r, bool transactional) {
 }  // namespace
 
 Result<void> check_topic(const std::string& name) {
-  const auto legal = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
-           c == '_' || c == '-';
-  };
+  const auto legal = [](char c) { return is_letter_or_digit(c, "._-"); };
   const char* wrong = nullptr;
   if (name.size() > 249) wrong = "longer than 249 characters";
   if (name == "." || name == "..") wrong = "no name for Kafka";

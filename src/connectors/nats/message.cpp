@@ -7,6 +7,7 @@
 #include <span>
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "broker/message.hpp"
@@ -43,12 +44,6 @@ std::string decoded(std::string_view value) {
 }
 
 std::string_view view_of(const char* text) { return text ? text : ""; }
-
-std::string_view take_token(std::string_view& subject) {
-  const std::string_view out = subject.substr(0, subject.find('.'));
-  subject.remove_prefix(std::min(subject.size(), out.size() + 1));
-  return out;
-}
 
 // An array of texts that the library has allocated.
 struct Texts {
@@ -150,7 +145,7 @@ std::string_view subject_fault(std::string_view subject, SubjectUse use) {
   if (use == SubjectUse::publish && (subject.starts_with("$JS.") || subject.starts_with("$SYS.")))
     return "belongs to the server's API";
   while (!subject.empty()) {
-    const std::string_view token = take_token(subject);
+    const std::string_view token = take_field(subject, '.');
     if (token.empty()) return "has an empty part";
     if (token != "*" && token != ">") continue;
     if (use == SubjectUse::publish) return "has a wildcard";
@@ -161,8 +156,8 @@ std::string_view subject_fault(std::string_view subject, SubjectUse use) {
 
 bool subjects_overlap(std::string_view a, std::string_view b) {
   while (!a.empty() && !b.empty()) {
-    const std::string_view one = take_token(a);
-    const std::string_view other = take_token(b);
+    const std::string_view one = take_field(a, '.');
+    const std::string_view other = take_field(b, '.');
     if (one == ">" || other == ">") return true;
     if (one != other && one != "*" && other != "*") return false;
   }
@@ -174,7 +169,7 @@ std::optional<Metadata> parse_metadata(std::string_view reply) {
   if (!reply.starts_with("$JS.ACK.")) return std::nullopt;
   std::array<std::string_view, 11> tokens;
   size_t count = 0;
-  while (!reply.empty() && count < tokens.size()) tokens[count++] = take_token(reply);
+  while (!reply.empty() && count < tokens.size()) tokens[count++] = take_field(reply, '.');
   if (count != 9 && count != 11) return std::nullopt;
   Metadata out;
   if (to_number(tokens[count - 5], out.deliveries) && to_number(tokens[count - 4], out.sequence) &&

@@ -119,8 +119,7 @@ struct Url {
 std::vector<Url> split_urls(std::string_view servers) {
   std::vector<Url> out;
   while (!servers.empty()) {
-    std::string_view rest = servers.substr(0, servers.find(','));
-    servers.remove_prefix(std::min(servers.size(), rest.size() + 1));
+    std::string_view rest = take_field(servers, ',');
     while (rest.starts_with(' ')) rest.remove_prefix(1);
     Url& url = out.emplace_back();
     if (const size_t end = rest.find("://"); end != std::string_view::npos) {

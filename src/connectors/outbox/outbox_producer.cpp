@@ -1,4 +1,5 @@
 // Inserts rows: in the exchange's unit of work when it has one, else in a transaction of its own.
+#include "base/hex.hpp"
 #include "base/moment.hpp"
 #include "base/value_wire.hpp"
 #include "drom/rt/unit_of_work.hpp"
@@ -65,8 +66,7 @@ Value repeatable_id(const Exchange& exchange, const Scope& scope, const HeaderFi
   std::string id = call_digest(facts, body.raw());
   id[12] = '4';
   id[16] = '8';
-  for (const size_t at : {20U, 16U, 12U, 8U}) id.insert(at, "-");
-  return id;
+  return with_uuid_dashes(std::move(id));
 }
 
 class OutboxProducer final : public Producer, public sql::UsesTables {

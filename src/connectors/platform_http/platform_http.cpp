@@ -2,6 +2,7 @@
 // the route's final message is the response. Load time.
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "connectors/platform_http/answer_check.hpp"
 #include "connectors/platform_http/exchange_mapping.hpp"
 #include "connectors/platform_http/keyed_route.hpp"
@@ -398,10 +399,7 @@ ConfigSpec platform_http_spec() {
 Result<MethodSet> methods_of(const Config& config) {
   MethodSet out;
   for (const std::string& name : config.list("httpMethodRestrict")) {
-    std::string upper = name;
-    std::transform(upper.begin(), upper.end(), upper.begin(),
-                   [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
-    const Method method = parse_method(upper);
+    const Method method = parse_method(ascii_upper(name));
     if (method == Method::unknown)
       return Error(ErrorKind::config, "httpMethodRestrict cannot be '" + name + "'",
                    "use " + MethodSet::all().text());

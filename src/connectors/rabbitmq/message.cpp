@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/moment.hpp"
+#include "base/text.hpp"
 #include "connectors/rabbitmq/field.hpp"
 #include "drom/base/json.hpp"
 #include "expr/time_guess.hpp"
@@ -289,8 +290,7 @@ amqp_field_value_t Table::field(const Value& value, std::string_view& types) {
     out.value.table.num_entries = static_cast<int>(entries_.back().size());
     out.value.table.entries = entries_.back().data();
   } else {
-    const std::string_view type = types.substr(0, types.find(','));
-    types.remove_prefix(std::min(types.size(), type.size() + 1));
+    const std::string_view type = take_field(types, ',');
     out = to_field(value, type);
   }
   return out;

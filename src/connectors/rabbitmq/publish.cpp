@@ -5,6 +5,7 @@
 
 #include <cerrno>
 
+#include "base/byte_order.hpp"
 #include "connectors/rabbitmq/connection.hpp"
 
 namespace drom::rabbitmq {
@@ -13,10 +14,6 @@ namespace {
 constexpr size_t kGatheredMax = 64 * 1024;
 constexpr size_t kSmallBody = 4000;  // fits into the smallest frame that AMQP allows
 constexpr size_t kFrameOverhead = 8;
-
-void append_big_endian(std::string& out, uint64_t number, int size) {
-  for (int i = size - 1; i >= 0; --i) out += static_cast<char>(number >> (8 * i));
-}
 
 void begin_frame(std::string& out, uint8_t type, size_t size) {
   append_big_endian(out, type, 1);

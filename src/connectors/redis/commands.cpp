@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "connectors/redis/message.hpp"
 #include "expr/guess.hpp"
@@ -42,8 +42,7 @@ class RequestWriter {
  private:
   void add_words() {
     for (std::string_view rest = info_.syntax; !rest.empty();) {
-      const std::string_view word = rest.substr(0, rest.find(' '));
-      rest.remove_prefix(std::min(rest.size(), word.size() + 1));
+      const std::string_view word = take_field(rest, ' ');
       add(word);
     }
   }

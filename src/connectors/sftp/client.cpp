@@ -1,4 +1,5 @@
 #include "connectors/sftp/client.hpp"
+#include "base/byte_order.hpp"
 
 #include <algorithm>
 
@@ -67,8 +68,7 @@ Result<Reply> Client::next_packet(int patience) {
   std::string bytes(4, '\0');
   Result<void> read = channel_->read(bytes.data(), bytes.size(), timeout_ * patience);
   if (!read) return break_off(std::move(read.error()));
-  uint32_t length = 0;
-  for (const char c : bytes) length = length << 8U | static_cast<uint8_t>(c);
+  const size_t length = big_endian(bytes);
   if (length > kPacketBytesMax) return malformed();
   bytes.resize(length);
   read = channel_->read(bytes.data(), length, timeout_);

@@ -29,8 +29,9 @@ void examine_files(const file::Folder& folder, const file::ConsumerOptions& sour
   examine_stat(connection_of(folder), folder.path(), out);
   std::vector<file::FileInfo>& files = listing->files;
   std::erase_if(files, [&](const file::FileInfo& one) {
+    const Result<bool> wanted = source.scan.filter.accepts(one.name);
     return one.name.starts_with('.') || file::is_our_own(one.name) ||
-           source.scan.done.is_done_file(one.name) || !source.scan.filter.accepts(one.name);
+           source.scan.done.is_done_file(one.name) || !wanted || !*wanted;
   });
   const auto empty = std::ranges::find(files, 0, &file::FileInfo::size);
   if (empty != files.end() && source.lock == file::ReadLock::changed && source.min_length > 0)

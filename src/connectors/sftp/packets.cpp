@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/byte_order.hpp"
 #include "base/error_reason.hpp"
 #include "base/utf8.hpp"
 
@@ -50,8 +51,7 @@ Request::Request(Type type) : bytes_(kIdOffset + 4, '\0') {
 }
 
 Request& Request::u32(uint32_t value) {
-  bytes_.append(4, '\0');
-  put_u32(bytes_, bytes_.size() - 4, value);
+  append_big_endian(bytes_, value, 4);
   return *this;
 }
 
@@ -91,11 +91,7 @@ std::string_view Reply::take(size_t bytes) {
   return {};
 }
 
-uint32_t Reply::u32() {
-  uint32_t out = 0;
-  for (const char c : take(4)) out = out << 8U | static_cast<uint8_t>(c);
-  return out;
-}
+uint32_t Reply::u32() { return static_cast<uint32_t>(big_endian(take(4))); }
 
 uint64_t Reply::u64() {
   const uint64_t high = u32();

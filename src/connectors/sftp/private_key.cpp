@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 
 #include "base/base64.hpp"
+#include "base/byte_order.hpp"
 #include "rt/files/text_file.hpp"
 
 namespace drom::sftp {
@@ -13,7 +14,7 @@ constexpr size_t kEd25519Bytes = 32;
 
 std::string ssh_string(const std::string& bytes) {
   std::string out;
-  for (const unsigned shift : {24U, 16U, 8U, 0U}) out += static_cast<char>(bytes.size() >> shift);
+  append_big_endian(out, bytes.size(), 4);
   return out + bytes;
 }
 

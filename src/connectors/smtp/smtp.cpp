@@ -225,7 +225,7 @@ Result<void> read_mechanisms(const Config& config, Server& out) {
       return Error(ErrorKind::config, std::string(kMechanisms) + " cannot have '" + name + "' here",
                    "write some of PLAIN, LOGIN and CRAM-MD5, or of XOAUTH2 and OAUTHBEARER");
     out.with_token = token;
-    for (char& c : name) c = c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+    name = ascii_upper(name);
     out.mechanisms += (out.mechanisms.empty() ? "AUTH=" : ";AUTH=") + name;
   }
   return {};

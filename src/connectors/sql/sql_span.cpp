@@ -1,9 +1,8 @@
 #include "connectors/sql/sql_span.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <cctype>
-
-#include "base/letter_case.hpp"
 
 namespace drom::sqlc {
 namespace {

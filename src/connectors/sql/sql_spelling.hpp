@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text.hpp"
 #include "drom/sql/database.hpp"
 
 namespace drom::sqlc {
@@ -26,9 +27,7 @@ std::optional<SqlDoubt> quoted_parameter(std::string_view literal);
 // Checks a MySQL variable: it is null unless this statement or an earlier one sets it.
 std::optional<SqlDoubt> unset_variable(std::string_view sql, size_t at);
 
-inline bool is_word(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-}
+inline bool is_word(char c) { return is_letter_or_digit(c, "_"); }
 
 inline bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
 

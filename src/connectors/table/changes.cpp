@@ -81,9 +81,7 @@ std::string name_uuid(std::string_view name) {
   EVP_Digest(name.data(), name.size(), hash.data(), nullptr, EVP_md5(), nullptr);
   hash[6] = (hash[6] & 0x0FU) | 0x30U;
   hash[8] = (hash[8] & 0x3FU) | 0x80U;
-  std::string out = to_hex(std::string(hash.begin(), hash.end()));
-  for (const size_t at : {20U, 16U, 12U, 8U}) out.insert(at, "-");
-  return out;
+  return with_uuid_dashes(to_hex(std::string(hash.begin(), hash.end())));
 }
 
 // As a number of any type and scale.

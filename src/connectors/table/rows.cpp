@@ -269,10 +269,7 @@ Result<std::vector<std::string>> key_of_new_table(const Change& change, const Ro
 
 bool is_plain_name(std::string_view name) {
   constexpr size_t kBytesMax = 63;
-  const auto is_plain = [](char c) {
-    return (c & 0x80) != 0 || is_digit(c) || ((c | ' ') >= 'a' && (c | ' ') <= 'z') || c == '_' ||
-           c == '-' || c == ' ';
-  };
+  const auto is_plain = [](char c) { return (c & 0x80) != 0 || is_letter_or_digit(c, "_- "); };
   return !name.empty() && name.size() <= kBytesMax && trim(name) == name &&
          std::ranges::all_of(name, is_plain) && is_plain_text(name);
 }

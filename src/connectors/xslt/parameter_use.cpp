@@ -11,10 +11,7 @@ namespace {
 
 constexpr std::string_view kXmlBlanks = " \t\r\n";
 
-bool continues_name(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  return std::isalnum(byte) != 0 || byte > 127 || c == '_' || c == '-' || c == '.';
-}
+bool continues_name(char c) { return is_word_byte(c, "_-."); }
 
 std::string_view without_end(std::string_view text, size_t count) {
   return trim(text.substr(0, text.size() - std::min(count, text.size())), kXmlBlanks);

@@ -1,6 +1,7 @@
 // convertBodyTo, convertHeaderTo, convertVariableTo: convert a value to a type given by its Java or
 // short name. A failed conversion is an error of kind data and leaves the value unchanged. Plain.
 #include "base/charset.hpp"
+#include "base/utf8.hpp"
 #include "eip/body_type.hpp"
 #include "expr/variables.hpp"
 #include "spi/attachments/failed_answer.hpp"
@@ -11,9 +12,11 @@ namespace {
 
 // Bytes in another character set than UTF-8 become a text, or a text becomes such bytes.
 Result<Value> convert_in(std::string_view charset, const Value& value, BodyType type) {
-  // UTF-8 is what a decoded text is in already.
-  const bool is_decoded = value.is_bytes() && value.as_bytes()->encoded();
-  if (type == BodyType::text && value.is_bytes() && !(is_decoded && is_utf8_charset(charset))) {
+  // For a decoded text, UTF-8 is no new claim about its bytes, unless they are such letters.
+  const bool stays =
+      value.is_bytes() && value.as_bytes()->encoded() && is_utf8_charset(charset) &&
+      (is_ascii(value.raw()) || find_invalid_utf8(value.raw()) != std::string_view::npos);
+  if (type == BodyType::text && value.is_bytes() && !stays) {
     Result<std::string> text = decode_text(value.raw(), charset);
     if (!text) return std::move(text.error());
     return Value(std::move(*text));

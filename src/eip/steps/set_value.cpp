@@ -22,10 +22,6 @@ namespace {
 // Where a value goes. `name` is unused by the body.
 struct ToBody {
   static void put(Exchange& exchange, std::string_view, Value&& value, const EvalScope&) {
-    // A target would write a text of the former body that cannot be decoded in base64.
-    if ((value.is_object() || value.is_list()) && !check_labelled(exchange.message.body))
-      if (Result<void> fine = codec::check_writable(value); !fine)
-        return exchange.fail(std::move(fine.error()));
     exchange.message.body = std::move(value);
     exchange.message.stream.reset();
   }
@@ -77,12 +73,25 @@ struct Assignment {
   bool reads_body() const { return value->reads_body() || !name.fixed(); }
 };
 
+// A target would write such a text in base64, if a step put it into a document.
+bool holds_undecoded_text(const Exchange& exchange) {
+  const auto is_one = [](const auto& entry) {
+    return entry.second.is_bytes() && !check_labelled(entry.second);
+  };
+  return !check_labelled(exchange.message.body) ||
+         std::ranges::any_of(exchange.message.headers, is_one) ||
+         std::ranges::any_of(exchange.variables, is_one) ||
+         std::ranges::any_of(exchange.properties, is_one);
+}
+
 template <class Target>
 void assign(const Processor& step, const Assignment& assignment, Exchange& exchange,
             const EvalScope& scope) {
   std::string computed;
   Result<Value> value = attempt(step, exchange, scope, [&] {
     Result<Value> out = assignment.value->evaluate(exchange, scope);
+    if (out && (out->is_object() || out->is_list()) && holds_undecoded_text(exchange))
+      if (Result<void> fine = codec::check_writable(*out); !fine) out = std::move(fine.error());
     if (out && !assignment.name.fixed()) {
       Result<std::string> name = assignment.name.compute(exchange, scope);
       if (name) computed = std::move(*name);

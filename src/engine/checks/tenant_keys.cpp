@@ -23,7 +23,7 @@ std::string_view written_text(const OptionText& option) {
 
 bool mentions_name(std::string_view text, std::string_view word) {
   const auto is_letter = [&](size_t at) {
-    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
+    return at < text.size() && is_letter_or_digit(text[at]);
   };
   for (size_t at = text.find(word); at != kNone; at = text.find(word, at + 1))
     if (!is_letter(at - 1) && !is_letter(at + word.size())) return true;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.hpp"
 #include "config/placeholder_functions.hpp"
 #include "config/secrets.hpp"
 #include "engine/prepare/walk.hpp"
@@ -16,9 +17,8 @@ constexpr size_t kLocalNestingMax = 20;
 
 // A word needs no escaping. It is written in place, so that messages and ids show it.
 bool is_word(std::string_view text) {
-  return !text.empty() && text.size() <= kWordMax && std::ranges::all_of(text, [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
-  });
+  return !text.empty() && text.size() <= kWordMax &&
+         std::ranges::all_of(text, [](char c) { return is_letter_or_digit(c, "-_."); });
 }
 
 }  // namespace

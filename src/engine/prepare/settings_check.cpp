@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "config/properties.hpp"
 #include "config/suggest.hpp"
@@ -124,9 +124,8 @@ bool has_word(std::string_view name, std::string_view words) {
   const bool capitals =
       std::ranges::none_of(name, [](unsigned char c) { return std::islower(c) != 0; });
   std::string parts = "-" + (capitals ? std::string(name) : dashed(name));
-  std::ranges::transform(parts, parts.begin(), [](unsigned char c) {
-    return std::isalnum(c) != 0 ? small_letter(c) : '-';
-  });
+  std::ranges::transform(parts, parts.begin(),
+                         [](char c) { return is_letter_or_digit(c) ? small_letter(c) : '-'; });
   const std::string folded = folded_setting(name);
   return std::ranges::any_of(split_list(words), [&](const std::string& word) {
     return word.size() > kShortMax ? folded.contains(word) : parts.contains("-" + word);

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/not_found.hpp"
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "drom/rt/body_stream.hpp"
 #include "spi/attachments/caller.hpp"
@@ -36,8 +37,7 @@ LogLevel parse_level(std::string_view text) {
 // "5:1000;10:5000"
 bool parse_pattern(std::string_view text, std::vector<std::pair<int64_t, milliseconds>>& out) {
   while (!text.empty()) {
-    const std::string_view group = text.substr(0, text.find(';'));
-    text.remove_prefix(std::min(text.size(), group.size() + 1));
+    const std::string_view group = take_field(text, ';');
     const size_t colon = group.find(':');
     if (colon == std::string_view::npos) return false;
     int64_t from = 0;

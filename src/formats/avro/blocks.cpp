@@ -5,6 +5,7 @@
 #include <array>
 #include <memory>
 
+#include "base/byte_order.hpp"
 #include "base/lazy_library.hpp"
 #include "codec/binary.hpp"
 #include "config/option_value.hpp"
@@ -31,9 +32,7 @@ Result<std::string> unpack_snappy(std::string_view block, size_t bytes_max) {
   if (const Result<void> loaded = load_libraries("snappy"); !loaded) return loaded.error();
   const Error invalid(ErrorKind::data, "a block is not valid snappy data with a checksum");
   if (block.size() < 4) return invalid;
-  uint32_t checksum = 0;
-  for (const char byte : block.substr(block.size() - 4))
-    checksum = checksum << 8U | static_cast<uint8_t>(byte);
+  const uint64_t checksum = big_endian(block.substr(block.size() - 4));
   block.remove_suffix(4);
   size_t size = 0;
   if (snappy_uncompressed_length(block.data(), block.size(), &size) != SNAPPY_OK) return invalid;

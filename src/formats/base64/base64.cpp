@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "codec/binary.hpp"
 #include "codec/options.hpp"
 #include "drom/spi/data_format.hpp"
@@ -73,9 +74,7 @@ ConfigSpec base64_spec() {
 }
 
 std::unique_ptr<DataFormat> make_base64(const Config& config, BuildContext& context) {
-  const auto is_letter = [](unsigned char c) {
-    return std::isalnum(c) || c == '+' || c == '/' || c == '-' || c == '_' || c == '=';
-  };
+  const auto is_letter = [](char c) { return is_letter_or_digit(c, "+/-_="); };
   if (std::ranges::any_of(config.text("lineSeparator"), is_letter))
     return codec::refuse(Error(ErrorKind::config, "lineSeparator contains a letter of base64",
                                R"(write a line break in double quotes: "\n")"),

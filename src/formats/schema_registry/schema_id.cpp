@@ -1,5 +1,6 @@
 #include "formats/schema_registry/schema_id.hpp"
 
+#include "base/byte_order.hpp"
 #include "base/hex.hpp"
 
 namespace drom::schema_registry {
@@ -44,19 +45,14 @@ Result<std::string_view> take_id(std::string_view& bytes) {
 }
 
 std::string path_of(std::string_view id) {
-  if (id[0] == '\0') {
-    uint32_t number = 0;
-    for (const char byte : id) number = number << 8 | static_cast<uint8_t>(byte);
-    return "/schemas/ids/" + std::to_string(number);
-  }
-  std::string guid = to_hex(id.substr(1));
-  for (const size_t at : {20, 16, 12, 8}) guid.insert(at, "-");
+  if (id[0] == '\0') return "/schemas/ids/" + std::to_string(big_endian(id));
+  const std::string guid = with_uuid_dashes(to_hex(id.substr(1)));
   return "/schemas/guids/" + guid;
 }
 
 std::string number_id(uint32_t number) {
   std::string out(1, '\0');
-  for (const int shift : {24, 16, 8, 0}) out += static_cast<char>(number >> shift);
+  append_big_endian(out, number, 4);
   return out;
 }
 

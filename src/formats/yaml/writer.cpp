@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "base/base64.hpp"
+#include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "codec/walk.hpp"
@@ -30,8 +31,7 @@ std::string double_quoted(std::string_view text) {
     if (known != kNone) {
       out.append("\\") += R"("\nrt)"[known];
     } else if (needs_escape(code)) {
-      out += "\\u";
-      for (const int shift : {12, 8, 4, 0}) out += "0123456789abcdef"[(code >> shift) & 15];
+      out += "\\u" + hex_number(code, 4);
     } else {
       append_utf8(out, code);
     }

@@ -3,6 +3,7 @@
 #include <cctype>
 #include <cstring>
 
+#include "base/text.hpp"
 #include "config/option_value.hpp"
 
 namespace drom::tokenize {
@@ -22,7 +23,7 @@ std::optional<std::string> literal_of(std::string_view pattern) {
   std::string out;
   for (size_t i = 0; i < pattern.size(); ++i) {
     if (pattern[i] == '\\' && i + 1 < pattern.size()) {
-      if (std::isalnum(static_cast<unsigned char>(pattern[++i]))) return std::nullopt;
+      if (is_letter_or_digit(pattern[++i])) return std::nullopt;
     } else if (kOperators.contains(pattern[i])) {
       return std::nullopt;
     }
@@ -38,8 +39,7 @@ bool is_local(std::string_view pattern) {
   for (size_t i = 0; i < pattern.size(); ++i) {
     const char c = pattern[i];
     if (c == '\\' && ++i < pattern.size()) {
-      if (std::isalnum(static_cast<unsigned char>(pattern[i])) && !among(pattern[i], "dfhnrRstwW"))
-        return false;
+      if (is_letter_or_digit(pattern[i]) && !among(pattern[i], "dfhnrRstwW")) return false;
     } else if (among(c, "[]")) {
       in_class = c == '[';
     } else if (!in_class && among(c, "(|.^$")) {

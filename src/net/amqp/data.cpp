@@ -3,6 +3,7 @@
 #include <bit>
 #include <set>
 
+#include "base/byte_order.hpp"
 #include "base/hex.hpp"
 #include "base/utf8.hpp"
 #include "base/widened.hpp"
@@ -20,10 +21,6 @@ size_t width_of(unsigned code) {
   return code < 0x50 ? 0 : size_t{1} << ((code >> 4U) - 5);
 }
 
-void put(std::string& out, uint64_t number, size_t width) {
-  while (width-- > 0) out += static_cast<char>(number >> (8 * width));
-}
-
 void put_constructor(const Data& data, std::string& out) {
   out += static_cast<char>(data.type);
   if (data.type != Type::described) return;
@@ -34,14 +31,15 @@ void put_constructor(const Data& data, std::string& out) {
 void put_content(const Data& data, std::string& out) {
   if (data.type == Type::described) return put_content(data.items[1], out);
   if (data.type < Type::decimal128)
-    return put(out, static_cast<uint64_t>(data.number), width_of(static_cast<unsigned>(data.type)));
+    return append_big_endian(out, static_cast<uint64_t>(data.number),
+                             width_of(static_cast<unsigned>(data.type)));
   if (data.type < Type::list) {
-    if (data.type >= Type::binary) put(out, data.bytes.size(), 4);
+    if (data.type >= Type::binary) append_big_endian(out, data.bytes.size(), 4);
     out += data.bytes;
     return;
   }
   const size_t start = out.size();
-  put(out, data.items.size(), 8);  // the size, which is not known yet, and the count
+  append_big_endian(out, data.items.size(), 8);  // the size, which is not known yet, and the count
   if (data.type == Type::array) {
     put_constructor(data.items.empty() ? Data() : data.items[0], out);
     for (const Data& item : data.items) put_content(item, out);
@@ -91,8 +89,7 @@ struct Reader {
   bool number(std::string_view& in, size_t width, uint64_t& out) {
     std::string_view raw;
     if (!take(in, width, raw)) return false;
-    out = 0;
-    for (const char c : raw) out = out << 8U | static_cast<unsigned char>(c);
+    out = big_endian(raw);
     return true;
   }
   bool make_items(Data& out, size_t count, size_t depth) {
@@ -168,12 +165,7 @@ struct Reader {
   }
 };
 
-std::string uuid_text(std::string_view raw) {
-  std::string out = to_hex(raw);
-  for (const size_t at : {20U, 16U, 12U, 8U})
-    if (at < out.size()) out.insert(at, "-");
-  return out;
-}
+std::string uuid_text(std::string_view raw) { return with_uuid_dashes(to_hex(raw)); }
 
 Value described_value(const Data& descriptor, const Data& value) {
   const int64_t since_1970_us = value.number / 10 + kYearOneUs;
@@ -247,12 +239,12 @@ void encode(const Data& data, std::string& out) {
     out += '\0';
     for (const Data& item : data.items) encode(item, out);
   } else if (data.type == Type::boolean) {
-    put(out, data.number != 0 ? 0x41 : 0x42, 1);
+    append_big_endian(out, data.number != 0 ? 0x41 : 0x42, 1);
   } else if (data.type == Type::uint64 && data.number >= 0 && data.number < 256) {
-    put(out, 0x5300 + static_cast<uint64_t>(data.number), 2);
+    append_big_endian(out, 0x5300 + static_cast<uint64_t>(data.number), 2);
   } else if ((data.is_text() || data.type == Type::binary) && data.bytes.size() < 256) {
-    put(out, static_cast<uint64_t>(data.type) - 0x10, 1);
-    put(out, data.bytes.size(), 1);
+    append_big_endian(out, static_cast<uint64_t>(data.type) - 0x10, 1);
+    append_big_endian(out, data.bytes.size(), 1);
     out += data.bytes;
   } else {
     put_constructor(data, out);

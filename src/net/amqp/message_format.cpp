@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/byte_order.hpp"
 #include "net/amqp/data.hpp"
 
 namespace drom::amqp {
@@ -14,9 +15,7 @@ constexpr size_t kSuffixBytes = 5;
 constexpr char kUint = static_cast<char>(Type::uint32);
 
 size_t number_at(std::string_view bytes, size_t at, size_t width) {
-  size_t out = 0;
-  for (const char c : bytes.substr(at, width)) out = out << 8U | static_cast<unsigned char>(c);
-  return out;
+  return big_endian(bytes.substr(at, width));
 }
 
 // A uint has three encodings.
@@ -47,7 +46,7 @@ void apply_format(std::string& output, size_t at) {
 std::string format_suffix(uint32_t format) {
   if (format == 0) return {};
   std::string out(1, kUint);
-  for (const unsigned shift : {24U, 16U, 8U, 0U}) out += static_cast<char>(format >> shift);
+  append_big_endian(out, format, 4);
   return out;
 }
 

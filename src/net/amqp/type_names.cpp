@@ -2,6 +2,8 @@
 
 #include <bit>
 
+#include "base/hex.hpp"
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "spi/header_types.hpp"
 
@@ -46,15 +48,8 @@ const NamedType* named_type(std::string_view name) {
 }
 
 Data uuid_of(std::string_view text) {
-  std::string digits(text);
-  std::erase(digits, '-');
-  digits.resize(32);
-  std::string raw;
-  for (size_t i = 0; i < digits.size(); i += 2) {
-    uint8_t byte = 0;
-    std::from_chars(&digits[i], &digits[i] + 2, byte, 16);
-    raw += static_cast<char>(byte);
-  }
+  std::string raw = from_hex(replace_all(text, "-", "")).value_or("");
+  raw.resize(16);
   return Data::uuid(std::move(raw));
 }
 

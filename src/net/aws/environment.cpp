@@ -35,9 +35,7 @@ constexpr std::string_view kVariables[] = {
 };
 
 std::string endpoint_variable(std::string_view service) {
-  std::string out = "AWS_ENDPOINT_URL_";
-  for (const char c : service) out += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return out;
+  return "AWS_ENDPOINT_URL_" + ascii_upper(service);
 }
 
 std::map<std::string, Table> read_sections(const Table& variables, std::string_view variable,
@@ -81,8 +79,7 @@ std::map<std::string, Table> parse_sections(std::string_view text) {
   std::string parent;  // the last setting, if it had no value
   size_t parent_indent = 0;
   for (text = without_byte_order_mark(text); !text.empty();) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    std::string_view line = take_field(text, '\n');
     if (line.ends_with('\r')) line.remove_suffix(1);
     const size_t indent = line.find_first_not_of(" \t");
     line = trim(line);
@@ -94,9 +91,7 @@ std::map<std::string, Table> parse_sections(std::string_view text) {
     }
     const size_t equals = line.find('=');
     if (!section || equals == kNone) continue;
-    std::string name(trim(line.substr(0, equals)));
-    for (char& c : name)
-      if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+    std::string name = ascii_lower(trim(line.substr(0, equals)));
     const std::string_view value = trim(line.substr(equals + 1));
     if (!parent.empty() && indent > parent_indent) {
       name.insert(0, parent + ".");

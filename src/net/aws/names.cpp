@@ -30,11 +30,7 @@ const Partition& partition_with(std::string_view region) {
 }  // namespace
 
 Result<std::string> parse_region(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    if (c == '_') c = '-';
-  }
+  std::string out = replace_all(ascii_lower(text), "_", "-");
   // It becomes a label of a host name. Other stores than AWS have regions such as "auto".
   if (out.empty() || out.size() > 63 ||
       out.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != kNone)

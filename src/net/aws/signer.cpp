@@ -8,6 +8,7 @@
 #include <map>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 
 namespace drom::aws {
 namespace {
@@ -48,8 +49,7 @@ std::string canonical_path(std::string_view path, std::string_view service) {
   if (service == "s3") return path.empty() ? "/" : std::string(path);
   std::string out;
   for (std::string_view rest = path; !rest.empty();) {
-    const std::string_view segment = rest.substr(0, rest.find('/'));
-    rest.remove_prefix(std::min(segment.size() + 1, rest.size()));
+    const std::string_view segment = take_field(rest, '/');
     if (segment == "..")
       out.resize(out.empty() ? 0 : out.rfind('/'));
     else if (!segment.empty() && segment != ".")
@@ -69,18 +69,6 @@ std::string canonical_query(const Pairs& query) {
   return out;
 }
 
-std::string with_single_spaces(std::string_view value) {
-  std::string out;
-  for (const char c : value) {
-    if (c != ' ' && c != '\t')
-      out += c;
-    else if (!out.empty() && out.back() != ' ')
-      out += ' ';
-  }
-  if (out.ends_with(' ')) out.pop_back();
-  return out;
-}
-
 struct CanonicalHeaders {
   std::string lines;
   std::string names;
@@ -88,11 +76,9 @@ struct CanonicalHeaders {
 
 CanonicalHeaders canonical_headers(const Signable& request) {
   std::map<std::string, std::string> values{{"host", std::string(request.host)}};
-  for (auto [name, value] : request.headers) {
-    for (char& c : name)
-      if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    const auto [entry, first] = values.try_emplace(name);
-    entry->second.append(first ? "" : ",").append(with_single_spaces(value));
+  for (const auto& [name, value] : request.headers) {
+    const auto [entry, first] = values.try_emplace(ascii_lower(name));
+    entry->second.append(first ? "" : ",").append(with_single_spaces(value, " \t"));
   }
   CanonicalHeaders out;
   for (const auto& [name, value] : values) {

@@ -3,14 +3,13 @@
 #include <algorithm>
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 
 namespace drom::aws {
 
 std::string rds_token(const Keys& keys, std::string_view region, std::string_view host,
                       uint16_t port, std::string_view user, WallTime now) {
-  std::string place = std::string(host) + ":" + std::to_string(port);
-  for (char& c : place)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  const std::string place = ascii_lower(host) + ":" + std::to_string(port);
   const std::string no_body = sha256_hex("");
   const Pairs query{{"Action", "connect"}, {"DBUser", std::string(user)}};
   return place + "/?" +

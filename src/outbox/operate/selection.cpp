@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/letter_case.hpp"
+#include "base/hex.hpp"
+#include "base/text.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/view.hpp"
@@ -43,13 +44,9 @@ bool is_guid(std::string_view text) {
 
 std::vector<std::string> spellings(const std::string& event_id) {
   if (!is_guid(event_id)) return {event_id};
-  std::string bare, upper;
-  for (const unsigned char c : event_id)
-    if (c != '-') bare += small_letter(c);
-  std::string dashed = bare;
-  for (const size_t at : {8, 13, 18, 23}) dashed.insert(at, 1, '-');
-  for (const unsigned char c : dashed) upper += capital_letter(c);
-  return {bare, dashed, upper, event_id};
+  const std::string bare = ascii_lower(replace_all(event_id, "-", "")),
+                    dashed = with_uuid_dashes(bare);
+  return {bare, dashed, ascii_upper(dashed), event_id};
 }
 
 std::string is_event(const Syntax& syntax, Where& where, const std::string& event_id) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "spi/trace_context.hpp"
 
 namespace drom::outbox {
@@ -15,9 +16,7 @@ constexpr std::string_view kRetryAfter = "; Retry-After asks for ";
 
 // Errors that differ only in numbers and ids count as one reason.
 std::string without_ids(std::string_view reason) {
-  const auto in_word = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-';
-  };
+  const auto in_word = [](char c) { return is_letter_or_digit(c, "-"); };
   std::string out, word;
   for (size_t i = 0; i <= reason.size(); ++i) {
     if (i < reason.size() && in_word(reason[i])) {

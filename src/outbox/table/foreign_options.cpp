@@ -16,10 +16,8 @@ OptionSpec column(std::string name, std::string doc, std::string fallback = {},
 }
 
 bool is_value(const std::string& text) {
-  return !text.empty() && text.size() <= 64 && std::ranges::all_of(text, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-           c == '-' || c == '.' || c == ' ';
-  });
+  return !text.empty() && text.size() <= 64 &&
+         std::ranges::all_of(text, [](char c) { return is_letter_or_digit(c, "_-. "); });
 }
 
 Error bad_value(std::string_view option, const std::string& value) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/letter_case.hpp"
 #include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/table/message.hpp"

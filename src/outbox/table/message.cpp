@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "model/common_fields.hpp"
@@ -27,10 +28,6 @@ constexpr std::string_view kCaught = "drom.caught";
 constexpr std::string_view kOwnTenant = "drom.tenant";
 constexpr std::string_view kRepeats = "drom.repeats";    // the later values of names: [name, value]
 constexpr std::string_view kEnvelope = "drom.envelope";  // the properties of a broker's record
-
-bool starts_with_ignoring_case(std::string_view text, std::string_view prefix) {
-  return text.size() >= prefix.size() && iequals(text.substr(0, prefix.size()), prefix);
-}
 
 // UTF-8 without NUL, which text columns of every database accept.
 bool is_clean_text(std::string_view text) {
@@ -164,7 +161,7 @@ bool HeaderFilter::passes(std::string_view name) const {
   if (names(name)) return true;
   return std::ranges::any_of(patterns_, [&](const std::string& pattern) {
     return pattern.ends_with('*') &&
-           starts_with_ignoring_case(name, std::string_view(pattern).substr(0, pattern.size() - 1));
+           has_prefix_ignoring_case(name, std::string_view(pattern).substr(0, pattern.size() - 1));
   });
 }
 

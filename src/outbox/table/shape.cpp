@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
@@ -80,11 +81,8 @@ TableShape own_shape(std::string table) {
 }
 
 Result<std::string> checked_column(std::string_view option, const std::string& name) {
-  const bool good =
-      !name.empty() && name.size() <= kColumnNameMax && std::ranges::all_of(name, [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-               c == '_' || c == '-' || c == '$';
-      });
+  const bool good = !name.empty() && name.size() <= kColumnNameMax &&
+                    std::ranges::all_of(name, [](char c) { return is_letter_or_digit(c, "_-$"); });
   if (good) return name;
   return Error(ErrorKind::config,
                std::string(option) + ": '" + name + "' cannot be the name of a column",

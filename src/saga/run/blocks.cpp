@@ -1,7 +1,7 @@
 #include "saga/run/blocks.hpp"
 
 #include "base/answer.hpp"
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "saga/run/run.hpp"
 
 namespace drom::saga {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 
 namespace drom::saga {
@@ -39,9 +40,8 @@ std::vector<durable::Table> tables() {
 }
 
 bool is_name(std::string_view text) {
-  return !text.empty() && text.size() <= kNameMax && std::ranges::all_of(text, [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '.' || c == '_' || c == '-';
-  });
+  return !text.empty() && text.size() <= kNameMax &&
+         std::ranges::all_of(text, [](char c) { return is_letter_or_digit(c, "._-"); });
 }
 
 Result<void> check_key(const std::string& text, const std::string& what) {

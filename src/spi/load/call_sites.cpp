@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "spi/call_id.hpp"
 #include "spi/forwarding.hpp"
 
@@ -48,12 +49,7 @@ std::string call_digest(std::string_view head, std::string_view tail) {
   return hex_number(high) + hex_number(low);
 }
 
-uint64_t header_key(std::string_view name) {
-  std::string lower(name);
-  for (char& c : lower)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + ('a' - 'A'));
-  return call_hash(0, lower);
-}
+uint64_t header_key(std::string_view name) { return call_hash(0, ascii_lower(name)); }
 
 CallSites::Uncertain::~Uncertain() {
   for (RouteGraph::Call& call : sites_.graph_.calls().subspan(begin_))

@@ -42,7 +42,7 @@ const Reads* declared_reads(const ExpressionSpec& spec, std::string_view text,
 // A log text such as "route: done" names none.
 void add_shared_names(std::string_view text, Reads& out) {
   for (size_t at = 0; at < text.size(); ++at) {
-    const bool in_word = at > 0 && std::isalnum(static_cast<unsigned char>(text[at - 1])) != 0;
+    const bool in_word = at > 0 && is_letter_or_digit(text[at - 1]);
     if (in_word || !is_shared_variable(text.substr(at))) continue;
     if (text.substr(text.find(':', at) + 1).starts_with(' ')) continue;
     out.shared_variables = true;

@@ -1,13 +1,7 @@
 #include "sql/checkup/rights.hpp"
+#include "base/text.hpp"
 
 namespace drom::sql {
-namespace {
-
-bool is_word_character(char c) {
-  return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
-}
-
-}  // namespace
 
 Promised& Promised::of(BuildContext& context, const std::string& data_source) {
   using All = std::map<std::string, Promised>;
@@ -18,7 +12,7 @@ bool Promised::init_has(std::string_view word) const {
   const std::string_view text = init;
   for (size_t at = 0; at < text.size(); ++at) {
     const size_t begin = at;
-    while (at < text.size() && is_word_character(text[at])) ++at;
+    while (at < text.size() && is_letter_or_digit(text[at], "_")) ++at;
     if (at > begin && iequals(text.substr(begin, at - begin), word)) return true;
   }
   return false;

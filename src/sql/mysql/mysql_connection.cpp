@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "rt/failpoint.hpp"
 #include "sql/changed_values.hpp"
 #include "sql/dialect/catalog.hpp"

@@ -13,10 +13,7 @@ namespace {
 constexpr size_t kValuesMax = 65'535;  // the protocol counts placeholders in 16 bits
 
 // Characters of an unquoted name. A `$` after one is part of the name.
-bool is_name(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || is_digit(c) || c == '_' || c == '$' ||
-         static_cast<unsigned char>(c) >= 0x80;
-}
+bool is_name(char c) { return is_word_byte(c, "_$"); }
 
 Error syntax_error(std::string what, std::string hint) {
   Error error(ErrorKind::rejected, std::move(what), std::move(hint));

@@ -5,7 +5,9 @@
 #include <cmath>
 #include <cstring>
 
+#include "base/byte_order.hpp"
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/widened.hpp"
 #include "codec/exact_number.hpp"
@@ -34,17 +36,10 @@ MYSQL_TIME to_mysql(WallTime time) {
   return out;
 }
 
-std::string two_digits(unsigned number) {
-  return (number < 10 ? "0" : "") + std::to_string(number);
-}
-
-std::string four_digits(unsigned number) {
-  const std::string text = std::to_string(number);
-  return std::string(text.size() < 4 ? 4 - text.size() : 0, '0') + text;
-}
+std::string two_digits(unsigned number) { return zero_padded(number, 2); }
 
 std::string date_text(const MYSQL_TIME& t) {
-  return four_digits(t.year) + "-" + two_digits(t.month) + "-" + two_digits(t.day);
+  return zero_padded(t.year, 4) + "-" + two_digits(t.month) + "-" + two_digits(t.day);
 }
 
 std::string time_text(const MYSQL_TIME& t) {
@@ -52,8 +47,7 @@ std::string time_text(const MYSQL_TIME& t) {
   out += two_digits(t.hour + (t.time_type == MYSQL_TIMESTAMP_TIME ? t.day * 24 : 0)) + ":" +
          two_digits(t.minute) + ":" + two_digits(t.second);
   if (t.second_part == 0) return out;
-  std::string fraction = std::to_string(t.second_part);
-  fraction.insert(0, 6 - fraction.size(), '0');
+  std::string fraction = zero_padded(t.second_part, 6);
   while (fraction.back() == '0') fraction.pop_back();
   return out + "." + fraction;
 }
@@ -320,8 +314,7 @@ Value MysqlColumns::value(const Column& column, std::string raw) {
     case Form::decimal: return Value(Decimal{std::move(raw)});
     case Form::bytes: return Value(Bytes(std::move(raw)));
     case Form::bits: {
-      uint64_t number = 0;
-      for (const char c : raw) number = number << 8 | static_cast<unsigned char>(c);
+      const uint64_t number = big_endian(raw);
       if (column.shown == 1) return Value(number == 1);
       if (number > static_cast<uint64_t>(INT64_MAX)) return Value(Decimal{std::to_string(number)});
       return Value(static_cast<int64_t>(number));

@@ -110,12 +110,7 @@ Error pg_not_connected(std::string what, std::string_view reason, const std::str
   std::string text(reason);
   std::erase(text, '\t');  // libpq indents its second line
   while (!text.empty() && (text.back() == '\n' || text.back() == ' ')) text.pop_back();
-  for (char& c : text)
-    if (c == '\n') c = ' ';
-  if (!password.empty()) {
-    for (size_t at = text.find(password); at != std::string::npos; at = text.find(password, at + 3))
-      text.replace(at, password.size(), "***");
-  }
+  text = replace_all(replace_all(text, "\n", " "), password, "***");
   if (!text.empty()) what += ": " + text;
   return Error(ErrorKind::not_connected, std::move(what));
 }

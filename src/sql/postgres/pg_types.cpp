@@ -4,6 +4,7 @@
 #include <charconv>
 #include <string>
 
+#include "base/text.hpp"
 #include "drom/model/headers.hpp"
 #include "sql/dialect/syntax.hpp"
 #include "sql/tokens.hpp"
@@ -11,9 +12,7 @@
 namespace drom::sql {
 namespace {
 
-bool is_word(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-}
+bool is_word(char c) { return is_letter_or_digit(c, "_"); }
 
 std::string_view first_word(std::string_view text) {
   const auto begin = std::ranges::find_if(text, is_word);

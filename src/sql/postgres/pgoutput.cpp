@@ -1,5 +1,6 @@
 #include "sql/postgres/pgoutput.hpp"
 
+#include "base/byte_order.hpp"
 #include "sql/postgres/pg_values.hpp"
 
 namespace drom::sql {
@@ -15,11 +16,7 @@ class Reader {
   bool failed() const { return failed_; }
   std::string_view rest() const { return rest_; }
 
-  uint64_t number(size_t size) {
-    uint64_t out = 0;
-    for (const char c : bytes(size)) out = out << 8 | static_cast<unsigned char>(c);
-    return out;
-  }
+  uint64_t number(size_t size) { return big_endian(bytes(size)); }
   uint8_t u8() { return static_cast<uint8_t>(number(1)); }
   uint16_t u16() { return static_cast<uint16_t>(number(2)); }
   uint32_t u32() { return static_cast<uint32_t>(number(4)); }
@@ -98,10 +95,6 @@ bool read_rows(Reader& in, WalContent content, WalEvent& event) {
   }
   return mark == 'N' && event.kind != WalEvent::Kind::remove &&
          read_tuple(in, content, event, event.values);
-}
-
-void put(std::string& out, uint64_t number) {
-  for (int shift = 56; shift >= 0; shift -= 8) out += static_cast<char>(number >> shift);
 }
 
 }  // namespace
@@ -185,10 +178,9 @@ Result<std::optional<WalEvent>> PgOutput::decode(std::string_view message, bool&
 
 std::string status_update(Lsn received, Lsn flushed, WallTime now) {
   std::string out = "r";
-  put(out, received);
-  put(out, flushed);
-  put(out, flushed);
-  put(out, static_cast<uint64_t>((now - kPostgresEpoch).count()));
+  const auto time = static_cast<uint64_t>((now - kPostgresEpoch).count());
+  for (const uint64_t number : {received, flushed, flushed, time})
+    append_big_endian(out, number, 8);
   out += '\0';
   return out;
 }

@@ -4,7 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <cctype>
 
-#include "base/letter_case.hpp"
+#include "base/text.hpp"
 #include "sql/sqlite/sqlite_core.hpp"
 
 namespace drom::sql {

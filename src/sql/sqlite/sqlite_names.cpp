@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
 
@@ -30,14 +31,10 @@ void drom_unquote(sqlite3_context* context, int /*count*/, sqlite3_value** value
   int64_t integer = 0;
   double real = 0;
   if (literal.starts_with('\'')) {
-    for (size_t i = 1; i + 1 < literal.size(); i += literal[i] == '\'' ? 2 : 1) out += literal[i];
+    out = replace_all(literal.substr(1, literal.size() - 2), "''", "'");
     sqlite3_result_text64(context, out.data(), out.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
   } else if (literal.starts_with("X'")) {
-    for (size_t i = 2; i + 2 < literal.size(); i += 2) {
-      unsigned char byte = 0;
-      std::from_chars(&literal[i], &literal[i + 2], byte, 16);
-      out += static_cast<char>(byte);
-    }
+    out = from_hex(literal.substr(2, literal.size() - 3)).value_or("");
     sqlite3_result_blob64(context, out.data(), out.size(), SQLITE_TRANSIENT);
   } else if (to_number(literal, integer)) {
     sqlite3_result_int64(context, integer);

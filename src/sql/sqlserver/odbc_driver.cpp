@@ -33,10 +33,8 @@ bool is_registered(std::string_view driver) {
 }
 
 bool is_host_name(std::string_view text) {
-  return text.size() <= 200 && std::ranges::all_of(text, [](char c) {
-           return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-                  std::string_view(".-_:$%").find(c) != kNone;
-         });
+  return text.size() <= 200 &&
+         std::ranges::all_of(text, [](char c) { return is_letter_or_digit(c, ".-_:$%"); });
 }
 
 // FreeTDS 1.3 verifies a server only by its configuration file, which only a variable can name. Ours

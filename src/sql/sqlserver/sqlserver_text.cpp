@@ -14,10 +14,7 @@ namespace {
 
 constexpr size_t kParametersMax = 2097;  // of 2100, sp_prepexec takes three
 
-bool is_word_part(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  return std::isalnum(byte) != 0 || byte > 127 || std::string_view("_$@#").find(c) != kNone;
-}
+bool is_word_part(char c) { return is_word_byte(c, "_$@#"); }
 
 // Removes a word, a quoted text or name, a comment, or one character.
 std::string_view take_token(std::string_view& text) {

@@ -1,6 +1,5 @@
 #include "connectors/debezium_postgres/import/jdbc.hpp"
 
-#include "base/letter_case.hpp"
 #include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "expr/regex.hpp"

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/base64.hpp"
+#include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "connectors/debezium_postgres/records/schemas.hpp"
@@ -33,8 +34,7 @@ std::string with_java_escapes(std::string json) {
   std::string out;
   const auto escape = [&](unsigned code) {
     if (code == '\b' || code == '\f') return static_cast<void>(out += code == '\b' ? "\\b" : "\\f");
-    out += "\\u";
-    for (const unsigned shift : {12U, 8U, 4U, 0U}) out += "0123456789ABCDEF"[code >> shift & 0xFU];
+    out += "\\u" + ascii_upper(hex_number(code, 4));
   };
   for (std::string_view rest = json; !rest.empty();) {
     const size_t size = rest.starts_with("\\u00") ? 6

@@ -5,6 +5,7 @@
 
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "expr/scan.hpp"
@@ -16,8 +17,6 @@ namespace drom::jq::direct {
 namespace {
 
 constexpr std::string_view kHexDigits = "0123456789abcdef";
-
-bool is_letter(char c) { return (c | ' ') >= 'a' && (c | ' ') <= 'z'; }
 
 // For functions that go byte by byte.
 std::string_view slow_text(Evaluation& run, const Value& value) {
@@ -84,7 +83,8 @@ Value as_number(Evaluation& run, const Value& input, const Value&) {
   if (!input.is_text()) return run.mismatch(input);
   const std::string_view text = slow_text(run, input);
   // Some versions read nan and infinity.
-  if (text.empty() || (is_letter(text[0]) && !std::strchr("nisNIS", text[0]))) return run.fail();
+  if (text.empty() || (is_ascii_letter(text[0]) && !std::strchr("nisNIS", text[0])))
+    return run.fail();
   const std::string_view digits = text.substr(text[0] == '-' ? 1 : 0);
   const bool simple = !digits.empty() && is_digit(digits.front()) && is_digit(digits.back()) &&
                       digits.find_first_not_of("0123456789.") == std::string_view::npos;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "expr/scan.hpp"
 
@@ -23,11 +24,7 @@ bool looks_like_exponent(std::string_view text) {
 
 size_t name_size(std::string_view text) {
   if (text.empty() || is_digit(text[0])) return 0;
-  return std::ranges::find_if_not(text,
-                                  [](char c) {
-                                    return c == '_' || is_digit(c) ||
-                                           ((c | ' ') >= 'a' && (c | ' ') <= 'z');
-                                  }) -
+  return std::ranges::find_if_not(text, [](char c) { return c == '_' || is_letter_or_digit(c); }) -
          text.begin();
 }
 

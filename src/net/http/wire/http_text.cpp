@@ -201,13 +201,8 @@ bool is_transport_header(std::string_view name) {
 }
 
 bool is_token(std::string_view text) {
-  constexpr std::string_view kMarks = "!#$%&'*+-.^_`|~";
-  if (text.empty()) return false;
-  for (const char c : text) {
-    const bool word = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    if (!word && kMarks.find(c) == std::string_view::npos) return false;
-  }
-  return true;
+  return !text.empty() &&
+         std::ranges::all_of(text, [](char c) { return is_letter_or_digit(c, "!#$%&'*+-.^_`|~"); });
 }
 
 bool append_header(std::string& out, std::string_view name, const Value& value) {

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "base/text.hpp"
 #include "net/http/wire/http_text.hpp"
 
 namespace drom::http {
@@ -16,18 +17,10 @@ struct Part {
 
 // As browsers do it (HTML, 4.10.21.8): quotes and line breaks would end the name.
 std::string in_quotes(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"')
-      out += "%22";
-    else if (c == '\r')
-      out += "%0D";
-    else if (c == '\n')
-      out += "%0A";
-    else if (c != '\0')
-      out += c;
-  }
-  return out + "\"";
+  std::string out =
+      replace_all(replace_all(replace_all(text, "\"", "%22"), "\r", "%0D"), "\n", "%0A");
+  std::erase(out, '\0');
+  return '"' + out + '"';
 }
 
 std::string_view text_of(const Object& object, std::string_view key) {

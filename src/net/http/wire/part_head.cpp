@@ -5,6 +5,8 @@
 
 #include "base/base64.hpp"
 #include "base/charset.hpp"
+#include "base/hex.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "drom/model/headers.hpp"
 #include "net/http/wire/http_text.hpp"
@@ -13,15 +15,8 @@
 namespace drom::http {
 namespace {
 
-constexpr std::string_view kBlanks = " \t";
-
 Error bad_part(std::string_view what) {
   return Error(ErrorKind::data, "the form has a part " + std::string(what));
-}
-
-std::string_view without_blanks(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
 
 // Takes a text in quotes off the front. Browsers write a quote as %22, others as \".
@@ -54,21 +49,21 @@ const std::string* find(const Parameters& parameters, std::string_view name) {
 // `; name=value; name="value"`. nullopt: malformed, or a name comes twice.
 std::optional<Parameters> read_parameters(std::string_view text) {
   Parameters out;
-  for (text = without_blanks(text); !text.empty(); text = without_blanks(text)) {
+  for (text = trim(text); !text.empty(); text = trim(text)) {
     if (text.front() != ';') return std::nullopt;
-    text = without_blanks(text.substr(1));
+    text = trim(text.substr(1));
     if (text.empty()) break;
     const size_t equals = text.find('=');
     if (equals == std::string_view::npos) return std::nullopt;
-    const std::string_view name = without_blanks(text.substr(0, equals));
+    const std::string_view name = trim(text.substr(0, equals));
     if (!is_token(name) || find(out, name)) return std::nullopt;
-    text = without_blanks(text.substr(equals + 1));
+    text = trim(text.substr(equals + 1));
     std::optional<std::string> value;
     if (text.starts_with('"')) {
       value = take_quoted(text);
     } else {
       const size_t end = std::min(text.find(';'), text.size());
-      const std::string_view plain = without_blanks(text.substr(0, end));
+      const std::string_view plain = trim(text.substr(0, end));
       // Some clients leave file names with blanks unquoted.
       if (is_token(plain) || (!plain.empty() && iequals(name, "filename"))) value = plain;
       text.remove_prefix(end);
@@ -108,7 +103,7 @@ std::string last_segment(const std::string& path) {
 std::optional<Error> read_disposition(std::string_view value, std::string_view outer,
                                       PartHead& out) {
   const size_t end = std::min(value.find(';'), value.size());
-  if (outer.empty() && !iequals(without_blanks(value.substr(0, end)), "form-data"))
+  if (outer.empty() && !iequals(trim(value.substr(0, end)), "form-data"))
     return bad_part("that is no form-data");
   const std::optional<Parameters> parameters = read_parameters(value.substr(end));
   if (!parameters) return bad_part("with a malformed Content-Disposition");
@@ -137,10 +132,8 @@ std::string decode_quoted_printable(std::string_view text) {
       i += 2;  // soft line break
       continue;
     }
-    const std::optional<std::string> byte =
-        text[i] == '=' && i + 2 < text.size()
-            ? unescape_bytes("%" + std::string(text.substr(i + 1, 2)), false)
-            : std::nullopt;
+    const auto byte =
+        text[i] == '=' && i + 2 < text.size() ? from_hex(text.substr(i + 1, 2)) : std::nullopt;
     out += byte ? *byte : std::string(1, text[i]);
     if (byte) i += 2;
   }

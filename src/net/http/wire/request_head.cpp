@@ -90,10 +90,7 @@ Check read_request_line(std::string_view line, Request& request) {
   return read_version(line.substr(last + 1), request);
 }
 
-bool is_host_byte(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-         std::string_view("-._~%").find(c) != std::string_view::npos;
-}
+bool is_host_byte(char c) { return is_letter_or_digit(c, "-._~%"); }
 
 // "name", "name:port", "[address]:port". Empty is allowed (RFC 9112, 3.2).
 bool is_authority(std::string_view text) {

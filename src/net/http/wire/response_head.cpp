@@ -42,8 +42,7 @@ std::optional<std::chrono::seconds> keep_alive_timeout(std::string_view value) {
 // Any order in which the spellings of a name are equal.
 bool is_name_before(const ResponseField* a, const ResponseField* b) {
   if (a->name.size() != b->name.size()) return a->name.size() < b->name.size();
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
-  return std::ranges::lexicographical_compare(a->name, b->name, {}, lower, lower);
+  return std::ranges::lexicographical_compare(a->name, b->name, {}, small_letter, small_letter);
 }
 
 // Joins the fields of one name. A search for each of thousands would hold up the event loop.

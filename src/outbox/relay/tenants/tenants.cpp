@@ -18,10 +18,7 @@ constexpr milliseconds kSurveyLasts{2000};
 
 // A name becomes a part of statements, ids and keys, and libpq reads one with = as settings.
 bool is_plain_name(std::string_view name) {
-  return std::ranges::all_of(name, [](char c) {
-    const auto byte = static_cast<unsigned char>(c);
-    return std::isalnum(byte) != 0 || byte > 127 || c == '_' || c == '-' || c == ' ';
-  });
+  return std::ranges::all_of(name, [](char c) { return is_word_byte(c, "_- "); });
 }
 
 }  // namespace

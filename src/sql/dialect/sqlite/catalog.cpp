@@ -1,4 +1,5 @@
 #include "sql/dialect/catalog.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 
@@ -7,10 +8,7 @@ namespace {
 
 // SQLite's affinity rules, and the names that people use for times.
 ColumnKind sqlite_kind(std::string_view written) {
-  std::string type(written);
-  std::ranges::transform(type, type.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-  });
+  const std::string type = ascii_lower(written);
   if (type.contains("int")) return ColumnKind::integer;
   if (type.starts_with("bool")) return ColumnKind::boolean;
   if (type.starts_with("blob")) return ColumnKind::bytes;
