@@ -7,6 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import lint_new
 import slow_checks
 from compile_commands import Commands
 from slow_checks import Request, Unit
@@ -42,6 +43,7 @@ def check(root: Path, build: Path, request: Request) -> int:
     files = sorted(str(path.relative_to(root)) for folder in folders for path in (root / folder).rglob("*.[ch]pp"))
     if commands.missing(files):
         return slow_checks.FAILED
+    files = sorted({*files} - {file for file in lint_new.new_files(root) or () if file.endswith(".cpp")})  # clang-tidy compiles each alone
     toolchain = slow_checks.toolchain(next(iter(commands.flags.values()))[0], root)
     units = [unit_of(commands, toolchain, file) for file in files]
     return slow_checks.run("headers_alone", root, units, lambda unit: compiles(commands, unit.name), FEW, request)

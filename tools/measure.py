@@ -1,5 +1,6 @@
 """measure.py FILE NICENESS COMMAND...: runs the command and writes its wall and CPU seconds to FILE. The CPU time
-includes all descendants, also the servers whose parents did not wait for them."""
+includes all descendants, also the servers whose parents did not wait for them. After the time DROM_LATEST_START it only
+leaves FILE.late, and exits with 77."""
 
 import ctypes
 import os
@@ -11,6 +12,9 @@ PR_SET_CHILD_SUBREAPER = 36
 
 
 def main(file: str, niceness: str, *command: str) -> int:
+    if time.time() > float(os.environ.pop("DROM_LATEST_START", "inf")):
+        open(f"{file}.late", "w").close()
+        return 77
     signal.signal(signal.SIGINT, signal.SIG_DFL)
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     os.nice(int(niceness))

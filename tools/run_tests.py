@@ -19,6 +19,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+import deadline  # noqa: E402
 import machine  # noqa: E402
 import schedule  # noqa: E402
 import tiers  # noqa: E402
@@ -102,6 +103,13 @@ def report(results: list[Result], name_skipped: bool = True, remarks: str = "") 
     return 0 if count["passed"] and not count["failed"] else 1
 
 
+def plan(tests: list[schedule.Test], selected: list[schedule.Test], rules: schedule.Rules, costs: dict[str, schedule.Cost], cores: int,
+         end: float | None, reports: Path) -> str:
+    crowded = end is not None and not deadline.fits(selected, costs, cores, end - time.time())
+    places = (deadline.in_turn if crowded else schedule.placed)(selected, rules, costs, cores)
+    return schedule.ctest_file([deadline.limited(test, rules, costs, end) if end else test for test in tests], places, rules, reports)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
@@ -114,6 +122,8 @@ def main() -> int:
     parser.add_argument("--quick", action="store_true", help="only unit and text tests, without servers; build quick_tests for it")
     parser.add_argument("--sanitized", nargs="?", const="all", choices=("all", "units", "program"),
                         help="the tests for a sanitizer build, or one half of them; a report of any process is a failure")
+    parser.add_argument("--end", type=float, default=os.environ.pop("DROM_END", None),
+                        help="seconds since 1970, by default DROM_END; a test that could not end by then is left out, and named")
     parser.add_argument("--write-costs", action="store_true", help="record the times of the tests that pass")
     parser.add_argument("--costs", type=Path, default=schedule.ROOT / "tests/costs.tsv")
     parser.add_argument("--rules", type=Path, default=schedule.ROOT / "tests/schedule.toml")
@@ -141,8 +151,7 @@ def main() -> int:
     reports = args.build.resolve() / "test-results"
     shutil.rmtree(reports, ignore_errors=True)
     reports.mkdir()
-    places = schedule.placed(selected, rules, costs, args.jobs)
-    (reports / "CTestTestfile.cmake").write_text(schedule.ctest_file(tests + longer, places, rules, reports))
+    (reports / "CTestTestfile.cmake").write_text(plan(tests + longer, selected, rules, costs, args.jobs, args.end, reports))
     junit = reports.with_suffix(".xml")
     junit.unlink(missing_ok=True)
     command = ["ctest", "-j", str(schedule.slots(args.jobs)), "-L", schedule.SELECTED, "--no-label-summary", "--output-on-failure",
@@ -180,13 +189,15 @@ def main() -> int:
     for file in sorted(reports.glob("sanitizer.*")):
         print(file.read_text(errors="replace"))
         results.append((f"sanitizer report {file}", "failed"))
-    remarks = ""
+    late = sorted(file.name.removesuffix(".time.late") for file in reports.glob("*.late"))
+    remarks = f"this machine had no time for {len(late)} of {len(selected)} tests: {' '.join(late)}\n" if late else ""
     if not (args.tests or args.cases or args.quick or args.sanitized):
-        remarks = tiers.budgets(args.build, args.tiers, selected, times, rules) + tiers.left_out(args.tiers, tests, rules)
+        remarks += tiers.budgets(args.build, args.tiers, selected, times, rules) + tiers.left_out(args.tiers, tests, rules)
         if "campaigns" in args.tiers:
             kills = tiers.kills_in(junit)
             remarks += f"kills in the campaigns: {kills}\n"
-            if kills < rules["campaigns"]["kills"] and environment.get("DROM_CI"):
+            whole = not any(name.startswith("chaos") for name in late)
+            if whole and kills < rules["campaigns"]["kills"] and environment.get("DROM_CI"):
                 results.append((f"the campaigns have made fewer than {rules['campaigns']['kills']} kills", "failed"))
     return report(results, name_skipped=not args.quick, remarks=remarks)
 

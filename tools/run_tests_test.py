@@ -5,6 +5,7 @@ import io
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from contextlib import redirect_stdout
 from pathlib import Path
@@ -102,6 +103,14 @@ class ScheduleTest(unittest.TestCase):
         places = self.place(8, waits=(100, 10), busy=(10, 10), chaos=(10, 10), new=None)
         self.assertEqual({name: place["PROCESSORS"] for name, place in places.items()}, {"waits": 2, "busy": 20, "chaos": 30, "new": 10})
 
+    def test_on_a_slow_machine_the_campaigns_go_first_and_no_test_waits_in_the_background(self):
+        tests = [schedule.Test(name, name, [], [], {}) for name in ("chaos", "fuzz", "other")]
+        rules = RULES | {"background": ["fuzz"], "deadline": {"always": [], "first": ["chaos"]}}
+        costs = dict.fromkeys(["chaos", "fuzz", "other"], schedule.Cost(100, 100))
+        quick, slow = (run_tests.plan(tests, tests, rules, costs, 2, time.time() + left, Path()) for left in (1000, 150))
+        self.assertEqual([quick.count(word) for word in ("DEPENDS [==[chaos]==]", "RESOURCE_LOCK")], [0, 1])
+        self.assertEqual([slow.count(word) for word in ("DEPENDS [==[chaos]==]", "RESOURCE_LOCK")], [2, 0])
+
     def test_long_tests_start_first_but_after_those_that_need_half_of_the_machine(self):
         for cores, order in (2, ["chaos", "long", "short"]), (32, ["long", "short", "chaos"]):
             places = self.place(cores, short=(20, 1), long=(100, 1), chaos=(10, 10))
@@ -155,6 +164,7 @@ background = ['fuzz.*']
 sensitive = []
 quick = { also = [], except = ['fuzz.*'] }
 sanitized.also = ['hides']
+deadline = { always = ['orphan'], first = [] }
 parts.cut = { one = { arguments = "good" }, two = { arguments = "bad" } }
 """
 
@@ -174,6 +184,14 @@ parts.cut = { one = { arguments = "good" }, two = { arguments = "bad" } }
         self.assertEqual(lines, ["4 passed, 3 failed, 1 skipped", "failed: crash", "failed: cut.two", "failed: unbuilt", "skipped: skips"])
         self.assertEqual(set(costs), {"setup", "unit.a", "cut.one", "orphan"})
         self.assertGreaterEqual(costs["orphan"].cpu, 0.2)
+
+    def test_after_the_end_only_what_always_runs_starts_and_the_others_are_named(self):
+        self.assertEqual(self.run_tests("--end", "1", "--tests", "^(crash|orphan|cut.two)$")[0],
+                         ["1 passed, 0 failed, 2 skipped", "skipped: crash", "skipped: cut.two",
+                          "this machine had no time for 2 of 3 tests: crash cut.two"])
+
+    def test_before_the_end_a_failure_is_one(self):
+        self.assertEqual(self.run_tests("--end", "1e11", "--tests", "^(crash|orphan)$")[0], ["1 passed, 1 failed", "failed: crash"])
 
     def test_a_background_test_has_low_priority(self):
         self.assertEqual(self.run_tests("--tests", "fuzz")[0], ["1 passed, 0 failed"])
