@@ -41,6 +41,21 @@ std::string escape_controls(std::string_view text) {
   return out;
 }
 
+std::string escape_markup(std::string_view text) {
+  std::string out;
+  for (const char c : text) {
+    switch (c) {
+      case '&': out += "&amp;"; break;
+      case '<': out += "&lt;"; break;
+      case '>': out += "&gt;"; break;
+      case '"': out += "&quot;"; break;
+      case '\'': out += "&#39;"; break;
+      default: out += c;
+    }
+  }
+  return out;
+}
+
 std::string escape_json_controls(std::string json) {
   if (std::ranges::none_of(json, [](char c) { return c == '\xC2' || c == '\xE2'; })) return json;
   std::string out;

@@ -14,5 +14,7 @@ size_t control_size(std::string_view text);
 std::string escape_controls(std::string_view text);
 // With \uNNNN for those that a JSON writer leaves in strings.
 std::string escape_json_controls(std::string json);
+// For HTML and XML, also in an attribute.
+std::string escape_markup(std::string_view text);
 
 }  // namespace drom

@@ -1,8 +1,7 @@
 #include "drom/base/json.hpp"
 
 #include <algorithm>
-#include <boost/json/basic_parser_impl.hpp>
-#include <charconv>
+#include <boost/json/parser.hpp>
 
 #include "base/charset.hpp"
 #include "base/json_reader.hpp"
@@ -13,118 +12,9 @@ namespace drom {
 namespace {
 
 namespace json = boost::json;
-using ErrorCode = boost::system::error_code;
 
 // No text needs more memory per byte; "[[[...]]]" comes closest.
 constexpr size_t kMemoryPerByteMax = 64;
-
-// Builds a Value from parser events. Containers are kept on a stack, keys beside them.
-class Builder {
- public:
-  static constexpr size_t max_object_size = SIZE_MAX;
-  static constexpr size_t max_array_size = SIZE_MAX;
-  static constexpr size_t max_key_size = SIZE_MAX;
-  static constexpr size_t max_string_size = SIZE_MAX;
-
-  explicit Builder(bool unique_keys) : unique_keys_(unique_keys) {}
-
-  bool on_document_begin(ErrorCode&) { return true; }
-  bool on_document_end(ErrorCode&) { return true; }
-  bool on_object_begin(ErrorCode&) {
-    Object object;
-    // The records of a list are alike, and doubling would waste a third of their memory.
-    if (const List* const list = stack_.empty() ? nullptr : stack_.back().container.as_list())
-      if (const Object* const before = list->empty() ? nullptr : list->back().as_object())
-        object.reserve(before->size());
-    stack_.push_back(Frame{.container = Value(std::move(object))});
-    return true;
-  }
-  bool on_object_end(size_t, ErrorCode& ec) { return close(ec); }
-  bool on_array_begin(ErrorCode&) {
-    stack_.push_back(Frame{.container = Value(List())});
-    return true;
-  }
-  bool on_array_end(size_t, ErrorCode& ec) { return close(ec); }
-  bool on_key_part(json::string_view s, size_t, ErrorCode&) { return part(s); }
-  bool on_key(json::string_view s, size_t, ErrorCode& ec) {
-    part(s);
-    Frame& top = stack_.back();
-    top.earlier = top.container.object().find(text_);
-    if (top.earlier && unique_keys_) {
-      duplicate = text_;
-      has_duplicate = true;
-      ec = json::error::syntax;
-      return false;
-    }
-    top.key = std::move(text_);
-    text_.clear();
-    return true;
-  }
-  bool on_string_part(json::string_view s, size_t, ErrorCode&) { return part(s); }
-  bool on_string(json::string_view s, size_t, ErrorCode&) {
-    part(s);
-    Value value(std::move(text_));
-    text_.clear();
-    return put(std::move(value));
-  }
-  bool on_number_part(json::string_view s, ErrorCode&) { return part(s); }
-  bool on_int64(int64_t i, json::string_view, ErrorCode&) {
-    text_.clear();
-    return put(Value(i));
-  }
-  bool on_uint64(uint64_t, json::string_view s, ErrorCode&) { return number(s); }
-  bool on_double(double, json::string_view s, ErrorCode&) { return number(s); }
-  bool on_bool(bool b, ErrorCode&) { return put(Value(b)); }
-  bool on_null(ErrorCode&) { return put(Value()); }
-  bool on_comment_part(json::string_view, ErrorCode&) { return true; }
-  bool on_comment(json::string_view, ErrorCode&) { return true; }
-
-  Value result;
-  std::string duplicate;
-  bool has_duplicate = false;
-
- private:
-  struct Frame {
-    Value container;
-    std::string key{};
-    Value* earlier = nullptr;  // the value of an earlier entry with this key
-  };
-
-  bool part(json::string_view s) {
-    text_.append(s.data(), s.size());
-    return true;
-  }
-  bool number(json::string_view s) {
-    part(s);
-    Value value(Decimal{std::move(text_)});
-    text_.clear();
-    return put(std::move(value));
-  }
-  bool close(ErrorCode&) {
-    Value value = std::move(stack_.back().container);
-    stack_.pop_back();
-    return put(std::move(value));
-  }
-  bool put(Value value) {
-    if (stack_.empty()) {
-      result = std::move(value);
-    } else if (Frame& top = stack_.back(); top.container.is_object()) {
-      Object& object = top.container.object();
-      if (top.earlier)
-        *top.earlier = std::move(value);
-      else
-        object.append(std::move(top.key), std::move(value));
-      top.key.clear();
-    } else {
-      top.container.list().push_back(std::move(value));
-    }
-    return true;
-  }
-
-  const bool unique_keys_;
-  std::vector<Frame> stack_;
-  std::string text_;
-};
 
 // In a text of one line, the byte says it all.
 Error syntax_error(const std::string& what, std::string_view text, size_t offset,
@@ -146,17 +36,14 @@ bool follows_first_half(std::string_view text, size_t offset) {
          is_among(ascii_lower(text.substr(at + 2, 2)), {"d8", "d9", "da", "db"});
 }
 
-Result<Value> parse(std::string_view text, const JsonRules& rules) {
+// Says what is wrong with a text that read_json_quickly() has refused.
+Error diagnosis(std::string_view text, const JsonRules& rules) {
   const std::string_view document = without_byte_order_mark(text);
-  const size_t mark = text.size() - document.size();
   json::parse_options options;
   options.max_depth = rules.depth_max;
-  json::basic_parser<Builder> parser(options, rules.unique_keys);
-  ErrorCode ec;
-  const size_t used = mark + parser.write_some(false, document.data(), document.size(), ec);
-  Builder& builder = parser.handler();
-  if (builder.has_duplicate)
-    return syntax_error("the key '" + builder.duplicate + "' stands twice", text, used);
+  boost::system::error_code ec;
+  const size_t used = text.size() - document.size() +
+                      json::parser({}, options).write_some(document.data(), document.size(), ec);
   if (std::string buffer; ec)
     if (const Result<std::string_view> letters = decode_text(text, "", buffer); !letters)
       return Error(ErrorKind::data, "not valid JSON: " + letters.error().what,
@@ -171,10 +58,10 @@ Result<Value> parse(std::string_view text, const JsonRules& rules) {
     return syntax_error("half of a surrogate pair", text, used,
                         "the sender has cut a text inside a character, such as an emoji");
   if (ec) return syntax_error(ec.message(), text, used);
-  if (used != text.size() && !rules.ignores_rest)
+  if (used != text.size())
     return syntax_error("something follows the value", text, used,
                         "if each line has a value, it is JSON Lines: unmarshal it with jsonLines");
-  return std::move(builder.result);
+  return Error(ErrorKind::data, "not valid JSON: the exponent of a number is too large");
 }
 
 }  // namespace
@@ -207,16 +94,17 @@ Result<Value> read_json(std::string_view text, const JsonRules& rules) {
     return Error(ErrorKind::data,
                  "the JSON needs more than " + std::to_string(rules.bytes_max) + " bytes of memory",
                  "unmarshal it with a larger maxResultSize of json, or stream it as jsonLines");
-  if (Value out; read_json_quickly(text, rules, out)) return out;
-  return read_json_thoroughly(text, rules);
-}
-
-Result<Value> read_json_thoroughly(std::string_view text, const JsonRules& rules) {
   // Senders in C end a text with NUL, and old exports with Ctrl-Z.
-  constexpr std::string_view kFiller("\0\x1A \t\r\n", 6);
-  const size_t end = text.find_last_not_of(kFiller) + 1;
-  text = text.substr(0, text.find_first_of(kFiller.substr(0, 2), end));
-  return parse(text, rules);
+  if (!text.ends_with('}')) {
+    constexpr std::string_view kFiller("\0\x1A \t\r\n", 6);
+    const size_t end = text.find_last_not_of(kFiller) + 1;
+    text = text.substr(0, text.find_first_of(kFiller.substr(0, 2), end));
+  }
+  DuplicateKey twice;
+  if (Value out; read_json_quickly(text, rules, out, twice)) return out;
+  if (!twice.end) return diagnosis(text, rules);
+  return syntax_error("the key '" + twice.name + "' stands twice", text,
+                      static_cast<size_t>(twice.end - text.data()));
 }
 
 Result<Value> parse_json(std::string_view text, size_t depth_max) {

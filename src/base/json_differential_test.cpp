@@ -1,9 +1,12 @@
 // The block-wise reader and writer against plain ones, on seeded documents and their mutants.
 #include <gtest/gtest.h>
 
+#include <boost/json/basic_parser_impl.hpp>
 #include <random>
 
-#include "base/json_reader.hpp"
+#include "base/json_rules.hpp"
+#include "base/text.hpp"
+#include "base/utf8.hpp"
 
 namespace drom {
 namespace {
@@ -134,14 +137,137 @@ std::string plainly_written(const Value& value, bool marked = false) {
   return value.is_null() ? "null" : value.to_text() + (marked && value.as_decimal() ? "d" : "");
 }
 
+namespace json = boost::json;
+using ErrorCode = boost::system::error_code;
+
+// The judge: builds a Value from the events of Boost.JSON. Containers are kept on a stack, keys beside them.
+class Builder {
+ public:
+  static constexpr size_t max_object_size = SIZE_MAX;
+  static constexpr size_t max_array_size = SIZE_MAX;
+  static constexpr size_t max_key_size = SIZE_MAX;
+  static constexpr size_t max_string_size = SIZE_MAX;
+
+  explicit Builder(bool unique_keys) : unique_keys_(unique_keys) {}
+
+  bool on_document_begin(ErrorCode&) { return true; }
+  bool on_document_end(ErrorCode&) { return true; }
+  bool on_object_begin(ErrorCode&) {
+    Object object;
+    // The records of a list are alike, and doubling would waste a third of their memory.
+    if (const List* const list = stack_.empty() ? nullptr : stack_.back().container.as_list())
+      if (const Object* const before = list->empty() ? nullptr : list->back().as_object())
+        object.reserve(before->size());
+    stack_.push_back(Frame{.container = Value(std::move(object))});
+    return true;
+  }
+  bool on_object_end(size_t, ErrorCode& ec) { return close(ec); }
+  bool on_array_begin(ErrorCode&) {
+    stack_.push_back(Frame{.container = Value(List())});
+    return true;
+  }
+  bool on_array_end(size_t, ErrorCode& ec) { return close(ec); }
+  bool on_key_part(json::string_view s, size_t, ErrorCode&) { return part(s); }
+  bool on_key(json::string_view s, size_t, ErrorCode& ec) {
+    part(s);
+    Frame& top = stack_.back();
+    top.earlier = top.container.object().find(text_);
+    if (top.earlier && unique_keys_) {
+      ec = json::error::syntax;
+      return false;
+    }
+    top.key = std::move(text_);
+    text_.clear();
+    return true;
+  }
+  bool on_string_part(json::string_view s, size_t, ErrorCode&) { return part(s); }
+  bool on_string(json::string_view s, size_t, ErrorCode&) {
+    part(s);
+    Value value(std::move(text_));
+    text_.clear();
+    return put(std::move(value));
+  }
+  bool on_number_part(json::string_view s, ErrorCode&) { return part(s); }
+  bool on_int64(int64_t i, json::string_view, ErrorCode&) {
+    text_.clear();
+    return put(Value(i));
+  }
+  bool on_uint64(uint64_t, json::string_view s, ErrorCode&) { return number(s); }
+  bool on_double(double, json::string_view s, ErrorCode&) { return number(s); }
+  bool on_bool(bool b, ErrorCode&) { return put(Value(b)); }
+  bool on_null(ErrorCode&) { return put(Value()); }
+  bool on_comment_part(json::string_view, ErrorCode&) { return true; }
+  bool on_comment(json::string_view, ErrorCode&) { return true; }
+
+  Value result;
+
+ private:
+  struct Frame {
+    Value container;
+    std::string key{};
+    Value* earlier = nullptr;  // the value of an earlier entry with this key
+  };
+
+  bool part(json::string_view s) {
+    text_.append(s.data(), s.size());
+    return true;
+  }
+  bool number(json::string_view s) {
+    part(s);
+    Value value(Decimal{std::move(text_)});
+    text_.clear();
+    return put(std::move(value));
+  }
+  bool close(ErrorCode&) {
+    Value value = std::move(stack_.back().container);
+    stack_.pop_back();
+    return put(std::move(value));
+  }
+  bool put(Value value) {
+    if (stack_.empty()) {
+      result = std::move(value);
+    } else if (Frame& top = stack_.back(); top.container.is_object()) {
+      Object& object = top.container.object();
+      if (top.earlier)
+        *top.earlier = std::move(value);
+      else
+        object.append(std::move(top.key), std::move(value));
+      top.key.clear();
+    } else {
+      top.container.list().push_back(std::move(value));
+    }
+    return true;
+  }
+
+  const bool unique_keys_;
+  std::vector<Frame> stack_;
+  std::string text_;
+};
+
 std::string outcome_of(const Result<Value>& read) {
-  return read ? plainly_written(*read, true) : read.error().message();
+  return read ? plainly_written(*read, true) : "refused";
+}
+
+std::string outcome_by_boost(std::string_view text, const JsonRules& rules) {
+  constexpr std::string_view kFiller("\0\x1A \t\r\n", 6);
+  text =
+      text.substr(0, text.find_first_of(kFiller.substr(0, 2), text.find_last_not_of(kFiller) + 1));
+  text = without_byte_order_mark(text);
+  json::parse_options options;
+  options.max_depth = rules.depth_max;
+  json::basic_parser<Builder> parser(options, rules.unique_keys);
+  ErrorCode ec;
+  const size_t used = parser.write_some(false, text.data(), text.size(), ec);
+  if (ec) return "refused";
+  const bool leading_zero = used < text.size() && text[used - 1] == '0' && is_digit(text[used]);
+  if (used < text.size() && (!rules.ignores_rest || leading_zero)) return "refused";
+  return outcome_of(parser.handler().result);
 }
 
 void expect_same_reading(const std::string& text, const JsonRules& rules) {
   const std::vector<char> exact(text.begin(), text.end());  // so that a sanitizer sees the end
   EXPECT_EQ(outcome_of(read_json({exact.data(), exact.size()}, rules)),
-            outcome_of(read_json_thoroughly(text, rules)))
+            outcome_by_boost(text, rules))
       << text;
 }
 
@@ -150,8 +276,7 @@ TEST(JsonDifferential, ReadsAndWritesAsThePlainCodeDoes) {
     SCOPED_TRACE(seed);
     JsonMaker maker(seed);
     const std::string text = maker.value();
-    Value read;
-    ASSERT_TRUE(read_json_quickly(text, {}, read)) << text;
+    const Value read = *read_json(text);
     EXPECT_EQ(to_json(read), plainly_written(read));
     expect_same_reading(text, {});
     for (int round = 0; round < 6; ++round) {
@@ -177,6 +302,8 @@ TEST(JsonDifferential, AgreesOnRarities) {
                                                                     "1.",
                                                                     "1e",
                                                                     "1e+",
+                                                                    "1e99999",
+                                                                    "1e00000000000001",
                                                                     "1 2",
                                                                     "1x",
                                                                     "truex",
@@ -209,12 +336,10 @@ TEST(JsonDifferential, FindsADuplicateAmongVeryManyKeys) {
   std::string text = "{";
   for (int i = 0; i < 100'000; ++i) text += "\"k" + std::to_string(i) + "\":0,";
   text += R"("k99998":5})";
-  Value read;
-  ASSERT_TRUE(read_json_quickly(text, {}, read));
+  const Value read = *read_json(text);
   EXPECT_EQ(read.as_object()->size(), 100'000U);
   EXPECT_EQ(*read.as_object()->find("k99998"), Value(5));
-  Value refused;
-  EXPECT_FALSE(read_json_quickly(text, {.unique_keys = true}, refused));
+  EXPECT_TRUE(parse_json(text).error().what.contains("the key 'k99998' stands twice"));
 }
 
 }  // namespace

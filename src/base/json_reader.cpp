@@ -6,6 +6,7 @@
 
 #include "base/byte_scan.hpp"
 #include "base/in_place.hpp"
+#include "base/to_number.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -15,10 +16,11 @@ namespace {
 // to give up. Values are built in places that are null so far.
 class QuickReader {
  public:
-  QuickReader(const char* end, const JsonRules& rules)
+  QuickReader(const char* end, const JsonRules& rules, DuplicateKey& twice)
       : end_(end),
+        twice_(twice),
         unique_keys_(rules.unique_keys),
-        depth_max_(std::min(rules.depth_max, kJsonDepthMax)) {}
+        depth_max_(std::min(rules.depth_max, kLevelsMax)) {}
 
   [[gnu::always_inline]] const char* skip_space(const char* at) const {
     while (at != end_ && *at <= ' ' && (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t'))
@@ -47,6 +49,7 @@ class QuickReader {
     uint16_t entries = 0;
     uint16_t items = 0;
   };
+  static constexpr size_t kLevelsMax = 2 * kJsonDepthMax;
   static constexpr size_t kFirstEntries = 6;
   static constexpr size_t kFirstItems = 12;
   static uint16_t room_of(size_t size) {
@@ -71,7 +74,7 @@ class QuickReader {
   [[gnu::noinline]] const char* list(const char* at, Value& place, size_t depth) {
     List& items = InPlace::list(place);
     if (next(++at) == ']') return at + 1;
-    uint16_t& room = room_[depth].items;
+    uint16_t& room = room_[depth % kJsonDepthMax].items;
     items.reserve(room > 0 ? room : kFirstItems);
     for (;; ++at) {
       at = value(at, items.emplace_back(), depth + 1);
@@ -86,7 +89,7 @@ class QuickReader {
   [[gnu::noinline]] const char* object(const char* at, Value& place, size_t depth) {
     Object& entries = InPlace::object(place);
     if (next(++at) == '}') return at + 1;
-    uint16_t& room = room_[depth].entries;
+    uint16_t& room = room_[depth % kJsonDepthMax].entries;
     entries.reserve(room > 0 ? room : kFirstEntries);
     for (uint64_t seen = 0;; ++at) {
       Text key;
@@ -96,7 +99,7 @@ class QuickReader {
       const uint64_t bit = bit_of(key.letters);
       Value* const earlier = (seen & bit) != 0 ? entries.find(key.letters) : nullptr;
       seen |= bit;
-      if (earlier && unique_keys_) return nullptr;
+      if (earlier && unique_keys_) return refuse(key.letters, at);
       if (earlier) *earlier = Value();
       at = value(at + 1, earlier ? *earlier : InPlace::append(entries, key.letters, key.buffer_end),
                  depth + 1);
@@ -106,6 +109,11 @@ class QuickReader {
     room = room_of(entries.size());
     InPlace::fit(entries);
     return peek(at) == '}' ? at + 1 : nullptr;
+  }
+
+  [[gnu::cold]] const char* refuse(std::string_view key, const char* at) {
+    twice_ = {std::string(key), at};
+    return nullptr;
   }
 
   // Keys with different bits differ, which spares most searches for a duplicate.
@@ -183,8 +191,7 @@ class QuickReader {
     if (at == digits || (*digits == '0' && at - digits > 1)) return nullptr;
     constexpr ptrdiff_t kSafeDigits = 18;
     const char after = peek(at);
-    if (after == '.' || after == 'e' || after == 'E' || at - digits > kSafeDigits ||
-        (negative && whole == 0))
+    if (after == '.' || after == 'e' || after == 'E' || at - digits > kSafeDigits)
       return other_number(begin, at, place);
     new (&place) Value(negative ? -static_cast<int64_t>(whole) : static_cast<int64_t>(whole));
     return at;
@@ -194,24 +201,22 @@ class QuickReader {
   [[gnu::noinline]] const char* other_number(const char* begin, const char* point,
                                              Value& place) const {
     const char* at = point;
-    const auto skip_digits = [&](ptrdiff_t most) {
+    const auto skip_digits = [&] {
       const char* const first = at;
       while (is_digit(peek(at))) ++at;
-      return at != first && at - first <= most;
+      return std::string_view(first, at);
     };
-    constexpr ptrdiff_t kDigitsMax = 400;
     if (peek(at) == '.') {
       ++at;
-      if (!skip_digits(kDigitsMax)) return nullptr;
+      if (skip_digits().empty()) return nullptr;
     }
     if (peek(at) == 'e' || peek(at) == 'E') {
       at += peek(at + 1) == '+' || peek(at + 1) == '-' ? 2 : 1;
-      if (!skip_digits(3)) return nullptr;
+      if (int exponent = 0; !to_number(skip_digits(), exponent)) return nullptr;
     }
-    if (point - begin > kDigitsMax) return nullptr;
-    if (int64_t whole = 0; at == point && std::from_chars(begin, at, whole).ec == std::errc()) {
+    if (int64_t whole = 0; at == point && to_number({begin, at}, whole)) {
       place = whole;
-      return whole == 0 ? nullptr : at;  // -0
+      return at;
     }
     InPlace::decimal(place, {begin, at}, end_);
     return at;
@@ -227,6 +232,7 @@ class QuickReader {
   }
 
   const char* const end_;
+  DuplicateKey& twice_;
   const bool unique_keys_;
   const size_t depth_max_;
   std::array<Room, kJsonDepthMax> room_{};
@@ -235,14 +241,14 @@ class QuickReader {
 
 }  // namespace
 
-bool read_json_quickly(std::string_view text, const JsonRules& rules, Value& out) {
+bool read_json_quickly(std::string_view text, const JsonRules& rules, Value& out,
+                       DuplicateKey& twice) {
   text = without_byte_order_mark(text);
   const char* const begin = text.data();
   const char* const end = begin + text.size();
-  QuickReader reader(end, rules);
+  QuickReader reader(end, rules, twice);
   const char* const at = text.empty() ? nullptr : reader.value(begin, out, 0);
-  if (!at) return false;
-  return reader.skip_space(at) == end || (rules.ignores_rest && (out.is_list() || out.is_object()));
+  return at && (rules.ignores_rest || reader.skip_space(at) == end);
 }
 
 }  // namespace drom

@@ -1,4 +1,4 @@
-// The two readers behind read_json(). Neither checks JsonRules::bytes_max. Any thread.
+// The reader behind read_json(). It does not check JsonRules::bytes_max. Any thread.
 #pragma once
 
 #include "base/json_rules.hpp"
@@ -13,11 +13,13 @@ struct NeedsJsonEscape {
   }
 };
 
-// Reads ordinary valid JSON into `out`, which is null. False for anything else: the text is wrong,
-// or has a rarity such as half a surrogate pair.
-bool read_json_quickly(std::string_view text, const JsonRules& rules, Value& out);
+struct DuplicateKey {
+  std::string name;
+  const char* end = nullptr;  // in the text; null if no key was the cause
+};
 
-// Reads all valid JSON, several times slower, and says what is wrong with other text.
-Result<Value> read_json_thoroughly(std::string_view text, const JsonRules& rules);
+// Reads valid JSON into `out`, which is null. False for anything else, and beyond 128 levels.
+bool read_json_quickly(std::string_view text, const JsonRules& rules, Value& out,
+                       DuplicateKey& twice);
 
 }  // namespace drom

@@ -15,31 +15,11 @@ namespace {
 
 constexpr int kPollMs = 5;
 
-// Returns an errno. The child leads a process group, so that its children can be ended with it.
-int spawn(std::vector<std::string>& words, int output, pid_t& child) {
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-  posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  sigset_t ignored_here;
-  sigemptyset(&ignored_here);
-  posix_spawnattr_setsigmask(&attributes, &ignored_here);  // while it is empty
-  sigaddset(&ignored_here, SIGPIPE);
-  sigaddset(&ignored_here, SIGXFSZ);
-  posix_spawnattr_setsigdefault(&attributes, &ignored_here);
-  posix_spawnattr_setflags(&attributes,
-                           POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
-  const int error = posix_spawnp(&child, argv[0], &files, &attributes, argv.data(), environ);
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&files);
-  return error;
+std::vector<char*> pointers_to(const std::vector<std::string>& texts) {
+  std::vector<char*> out;
+  for (const std::string& text : texts) out.push_back(const_cast<char*>(text.c_str()));
+  out.push_back(nullptr);
+  return out;
 }
 
 // Returns what went wrong; empty on success.
@@ -67,12 +47,42 @@ std::string collect(pid_t child, int input, milliseconds timeout, size_t bytes_m
 
 }  // namespace
 
+int spawn(pid_t& child, const std::vector<std::string>& words, std::array<int, 3> streams,
+          const std::vector<std::string>* environment, const std::string& folder) {
+  posix_spawn_file_actions_t files;
+  posix_spawn_file_actions_init(&files);
+  int code = 0, target = STDIN_FILENO;
+  for (const int fd : streams)
+    if (code == 0)
+      code = fd < 0 ? posix_spawn_file_actions_addopen(&files, target++, "/dev/null", O_RDWR, 0)
+                    : posix_spawn_file_actions_adddup2(&files, fd, target++);
+  if (code == 0) code = posix_spawn_file_actions_addclosefrom_np(&files, target);
+  if (code == 0 && !folder.empty())
+    code = posix_spawn_file_actions_addchdir_np(&files, folder.c_str());
+  posix_spawnattr_t settings;
+  posix_spawnattr_init(&settings);
+  sigset_t signals;
+  sigemptyset(&signals);
+  posix_spawnattr_setsigmask(&settings, &signals);
+  sigfillset(&signals);
+  posix_spawnattr_setsigdefault(&settings, &signals);
+  posix_spawnattr_setflags(&settings,
+                           POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+  if (code == 0)
+    code = posix_spawnp(&child, words[0].c_str(), &files, &settings, pointers_to(words).data(),
+                        environment ? pointers_to(*environment).data() : environ);
+  posix_spawnattr_destroy(&settings);
+  posix_spawn_file_actions_destroy(&files);
+  return code;
+}
+
 Result<std::string> command_output(std::vector<std::string> words, milliseconds timeout,
                                    size_t bytes_max) {
   if (words.empty()) return Error(ErrorKind::config, "the command is empty");
   std::array<int, 2> ends{-1, -1};
   pid_t child = 0;
-  const int error = pipe2(ends.data(), O_CLOEXEC) == 0 ? spawn(words, ends[1], child) : errno;
+  const int error =
+      pipe2(ends.data(), O_CLOEXEC) == 0 ? spawn(child, words, {-1, ends[1], -1}) : errno;
   close(ends[1]);
   std::string out;
   const std::string problem = error == 0

@@ -2,6 +2,8 @@
 
 #include <random>
 
+#include "base/hex.hpp"
+
 namespace drom {
 
 // splitmix64: every seed gives a full-period, well-mixed sequence.
@@ -25,17 +27,10 @@ int64_t Rng::between(int64_t low, int64_t high) {
 }
 
 std::string Rng::uuid() {
-  constexpr char kHex[] = "0123456789abcdef";
   uint64_t words[2] = {next(), next()};
   words[0] = (words[0] & ~uint64_t{0xf000}) | 0x4000;
   words[1] = (words[1] & ~(uint64_t{0xc} << 60)) | (uint64_t{0x8} << 60);
-  std::string out;
-  out.reserve(36);
-  for (int i = 0; i < 32; ++i) {
-    if (i == 8 || i == 12 || i == 16 || i == 20) out += '-';
-    out += kHex[words[i / 16] >> (60 - 4 * (i % 16)) & 15];
-  }
-  return out;
+  return with_uuid_dashes(hex_number(words[0]) + hex_number(words[1]));
 }
 
 uint64_t entropy_seed() {

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <cmath>
 
+#include "base/controls.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -12,29 +14,12 @@ namespace {
 // XML 1.0 has no way to write most control characters, U+FFFE or U+FFFF.
 std::string junit_text(std::string_view raw) {
   constexpr std::string_view kReplacement = "\xEF\xBF\xBD";
-  const std::string text = valid_utf8(raw);
   std::string out;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const char c = text[at];
-    const std::string_view three = std::string_view(text).substr(at, 3);
-    if (three == "\xEF\xBF\xBE" || three == "\xEF\xBF\xBF") {
-      out += kReplacement;
-      at += 2;
-    } else if (c == '&') {
-      out += "&amp;";
-    } else if (c == '<') {
-      out += "&lt;";
-    } else if (c == '>') {
-      out += "&gt;";
-    } else if (c == '"') {
-      out += "&quot;";
-    } else if (static_cast<unsigned char>(c) < ' ' && c != '\n' && c != '\t' && c != '\r') {
-      out += kReplacement;
-    } else {
-      out += c;
-    }
-  }
-  return out;
+  for (const char c : valid_utf8(raw))
+    out += c >= 0 && c < ' ' && c != '\n' && c != '\t' && c != '\r' ? kReplacement
+                                                                    : std::string_view(&c, 1);
+  out = replace_all(replace_all(out, "\xEF\xBF\xBE", kReplacement), "\xEF\xBF\xBF", kReplacement);
+  return escape_markup(out);
 }
 
 std::string junit_attribute(std::string_view name, std::string_view value) {

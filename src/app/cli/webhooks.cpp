@@ -5,6 +5,7 @@
 #include "app/cli/own_tables.hpp"
 #include "base/controls.hpp"
 #include "base/text.hpp"
+#include "config/option_value.hpp"
 #include "connectors/webhook/customers/operations.hpp"
 #include "drom/base/json.hpp"
 #include "spi/step_support.hpp"
@@ -24,10 +25,7 @@ struct WebhookCommand {
 
 // In the other commands, --url is a database.
 std::string flag_of(std::string_view field) {
-  if (field == "url") return "--endpoint-url";
-  std::string out = "--";
-  for (const char c : field) out += c >= 'a' ? std::string(1, c) : "-" + ascii_lower({&c, 1});
-  return out;
+  return field == "url" ? "--endpoint-url" : "--" + dashed(field);
 }
 
 Result<Value> argument_of(const Field& field, const std::vector<std::string>& texts, WallTime now) {

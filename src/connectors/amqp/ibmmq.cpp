@@ -17,9 +17,8 @@ constexpr uint16_t kNativePort = 1414;
 constexpr size_t kCorrelIdBytes = 24;
 
 bool is_name(const std::string& text, size_t size_max, std::string_view signs) {
-  return text.size() <= size_max && std::ranges::all_of(text, [signs](char c) {
-           return is_letter_or_digit(c) || signs.contains(c);
-         });
+  return text.size() <= size_max &&
+         std::ranges::all_of(text, [signs](char c) { return is_letter_or_digit(c, signs); });
 }
 
 // IBM documents durable subscriptions only for Qpid JMS, so they are asked for in its way.

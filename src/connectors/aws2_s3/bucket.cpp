@@ -113,10 +113,9 @@ Result<std::string> bucket_name(const std::string& text) {
     name = arn->resource;
   }
   // Old buckets and other servers have capitals and underscores.
-  const auto outer = [](char c) { return is_letter_or_digit(c); };
-  const auto inner = [&](char c) { return outer(c) || c == '-' || c == '.' || c == '_'; };
-  if (name.empty() || name.size() > kBucketBytesMax || !outer(name.front()) ||
-      !outer(name.back()) || !std::ranges::all_of(name, inner))
+  const auto inner = [](char c) { return is_letter_or_digit(c, "-._"); };
+  if (name.empty() || name.size() > kBucketBytesMax || !is_letter_or_digit(name.front()) ||
+      !is_letter_or_digit(name.back()) || !std::ranges::all_of(name, inner))
     return Error(ErrorKind::config, "'" + shown_key(name) + "' is no name of a bucket",
                  "expected letters, digits, dots and hyphens; a folder belongs in prefix or "
                  "keyName, and an access point is named by its alias");

@@ -69,12 +69,8 @@ int64_t take_date(std::string_view& text) {
   return year / 400 * 146'097 + rest.time_since_epoch().count();
 }
 
-std::string padded(int64_t number, size_t digits) {
-  return zero_padded(static_cast<uint64_t>(number), digits);
-}
-
 std::string fraction(int64_t us, size_t digits_min) {
-  std::string out = padded(us, 6);
+  std::string out = zero_padded(us, 6);
   while (out.size() > digits_min && out.ends_with('0')) out.pop_back();
   return out.empty() ? out : "." + out;
 }
@@ -167,8 +163,8 @@ void append_zoned_time(std::string& out, std::string_view text) {
   int64_t us = take_clock_us(text) % kDayUs;
   us = (us - take_clock_us(text) % kDayUs + kDayUs) % kDayUs;
   const int64_t seconds = us / kSecondUs;
-  append_word(out, padded(seconds / 3600, 2) + ":" + padded(seconds / 60 % 60, 2) + ":" +
-                       padded(seconds % 60, 2) + fraction(us % kSecondUs, 0) + "Z");
+  append_word(out, zero_padded(seconds / 3600, 2) + ":" + zero_padded(seconds / 60 % 60, 2) + ":" +
+                       zero_padded(seconds % 60, 2) + fraction(us % kSecondUs, 0) + "Z");
 }
 
 // "1 year 2 mons -3 days +04:05:06.7"

@@ -1,12 +1,12 @@
 #include "connectors/exec/child.hpp"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include <csignal>
 
+#include "rt/command_output.hpp"
 #include "rt/fd_watcher.hpp"
 #include "rt/real_clock.hpp"
 
@@ -15,13 +15,6 @@ namespace {
 
 using file::Fd;
 using file::io_error;
-
-std::vector<char*> pointers(const std::vector<std::string>& texts) {
-  std::vector<char*> out;
-  for (const std::string& text : texts) out.push_back(const_cast<char*>(text.c_str()));
-  out.push_back(nullptr);
-  return out;
-}
 
 // A file in memory cannot fill up or break, whether the program reads it or not.
 Result<void> start_with(std::string_view input, const Command& command, Child& child) {
@@ -65,8 +58,10 @@ Result<void> Child::start(const Command& command, const Fd& in) {
   const std::string& program = command.arguments.front();
   if (!out.open(&Pipe::reading) || !err.open(&Pipe::reading))
     return io_error(errno, "start", program);
-  const int code = spawn(command, in);
+  const int code = spawn(pid_, command.arguments, {in.get(), out.writing.get(), err.writing.get()},
+                         &command.environment, command.folder);
   if (code == 0) return {};
+  pid_ = 0;
   Error error = io_error(code, "start", program);
   error.kind = code == EAGAIN || code == ENOMEM ? ErrorKind::transient : ErrorKind::denied;
   error.hint = "the program must be executable, a script needs #!, and workingDir must exist";
@@ -80,35 +75,6 @@ Result<siginfo_t> Child::status() {
   pid_ = 0;
   return Error(ErrorKind::denied, "the exit value of a program was lost",
                "this process must not ignore SIGCHLD or reap children that it did not start");
-}
-
-int Child::spawn(const Command& command, const Fd& in) {
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  int code = 0;
-  int target = STDIN_FILENO;
-  for (const int fd : {in.get(), out.writing.get(), err.writing.get()})
-    if (code == 0) code = ::posix_spawn_file_actions_adddup2(&files, fd, target++);
-  if (code == 0) code = ::posix_spawn_file_actions_addclosefrom_np(&files, target);
-  if (code == 0 && !command.folder.empty())
-    code = ::posix_spawn_file_actions_addchdir_np(&files, command.folder.c_str());
-  posix_spawnattr_t settings;
-  ::posix_spawnattr_init(&settings);
-  sigset_t signals;
-  sigemptyset(&signals);
-  ::posix_spawnattr_setsigmask(&settings, &signals);
-  sigfillset(&signals);
-  ::posix_spawnattr_setsigdefault(&settings, &signals);
-  ::posix_spawnattr_setflags(&settings,
-                             POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  const std::vector<char*> arguments = pointers(command.arguments);
-  if (code == 0)
-    code = ::posix_spawn(&pid_, arguments[0], &files, &settings, arguments.data(),
-                         pointers(command.environment).data());
-  if (code != 0) pid_ = 0;
-  ::posix_spawnattr_destroy(&settings);
-  ::posix_spawn_file_actions_destroy(&files);
-  return code;
 }
 
 async<Result<Ended>> run_child(const Command& command, std::string_view input, Shard shard) {

@@ -49,8 +49,6 @@ class Child {
   Pipe out, err;
 
  private:
-  int spawn(const Command& command, const file::Fd& in);  // returns an errno value
-
   pid_t pid_ = 0;
 };
 

@@ -1,6 +1,7 @@
 #include "connectors/exec/worker_line.hpp"
 
 #include "base/base64.hpp"
+#include "base/controls.hpp"
 #include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "model/header_nature.hpp"
@@ -77,14 +78,6 @@ Result<Value> answered_body(const Object& answer, const Value& sent) {
                "leave one of them out");
 }
 
-// JSON allows these characters in a string, but Node's readline or Python's splitlines() ends a
-// line there.
-void escape_unicode_line_ends(std::string& json) {
-  for (const auto& [raw, escape] :
-       {std::pair("\u0085", "\\u0085"), {"\u2028", "\\u2028"}, {"\u2029", "\\u2029"}})
-    if (json.contains(raw)) json = replace_all(json, raw, escape);
-}
-
 }  // namespace
 
 std::string request_line(const Message& message, int64_t id) {
@@ -96,7 +89,7 @@ std::string request_line(const Message& message, int64_t id) {
   append_json(out, std::move(headers));
   out.append(",\"").append(is_binary(message.body) ? kBinaryBody : "body").append("\":");
   append_json(out, message.body);
-  escape_unicode_line_ends(out);
+  out = escape_json_controls(std::move(out));  // some readers end a line at U+0085 or U+2028
   out += "}\n";
   return out;
 }

@@ -40,10 +40,7 @@ Result<std::string> read_address(const Config& config, Transport& out) {
   const size_t colon = address.rfind(':');
   out.host = address.substr(0, colon);
   const bool ipv6 = out.host.starts_with('[') && out.host.ends_with(']');
-  const auto fits = [&](char c) {
-    return is_letter_or_digit(c) ||
-           std::string_view(ipv6 ? "[:.]" : "._-").contains(static_cast<char>(c));
-  };
+  const auto fits = [&](char c) { return is_letter_or_digit(c, ipv6 ? "[:.]" : "._-"); };
   uint16_t port = 0;
   if (address.size() + 1 >= whole.size() || colon == std::string::npos || colon == 0 ||
       !to_number(address.substr(colon + 1), port) || !std::ranges::all_of(out.host, fits))

@@ -3,6 +3,7 @@
 #include <kainjow/mustache.hpp>
 #include <utility>
 
+#include "base/controls.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
@@ -22,21 +23,6 @@ using Tag = library::tag_type;
 // Sections in sections multiply the data, so a message could fill the memory or hold the thread.
 constexpr size_t kWorkMax = size_t{64} << 20;  // bytes
 constexpr size_t kSectionWork = 16;
-
-std::string escape_html(const std::string& text) {
-  std::string out;
-  for (const char c : text) {
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      case '\'': out += "&#39;"; break;
-      default: out += c;
-    }
-  }
-  return out;
-}
 
 // A header can have dots in its name.
 const Value* member(const Value* value, std::string_view path) {
@@ -122,7 +108,7 @@ struct Rendering {
 
   std::string escaped(std::string text) {
     if (escaping == Escaping::off) return text;
-    std::string html = escape_html(text);
+    std::string html = escape_markup(text);
     if (escaping == Escaping::by_default && html != text)
       report(Guess::lossy_conversion, "a value is escaped for HTML in a template without tags",
              "write escapeHtml=false for plain text, or escapeHtml=true; build JSON with `json:`");

@@ -41,10 +41,7 @@ class RequestWriter {
 
  private:
   void add_words() {
-    for (std::string_view rest = info_.syntax; !rest.empty();) {
-      const std::string_view word = take_field(rest, ' ');
-      add(word);
-    }
+    for (std::string_view rest = info_.syntax; !rest.empty();) add(take_field(rest, ' '));
   }
 
   // Each call has the whole text. With EVALSHA, a call that is repeated after NOSCRIPT would run

@@ -148,9 +148,7 @@ std::string multipart(const std::string& kind, std::vector<std::string> parts) {
 }
 
 bool is_dotted(std::string_view text, std::string_view signs) {
-  const auto fits = [signs](char c) {
-    return is_high(c) || is_letter_or_digit(c) || signs.find(c) != kNone;
-  };
+  const auto fits = [signs](char c) { return is_word_byte(c, signs); };
   return std::ranges::all_of(fields_of(text, '.'), [&](std::string_view label) {
     return !label.empty() && std::ranges::all_of(label, fits);
   });

@@ -21,10 +21,7 @@ std::string_view without_blanks_behind(std::string_view text) {
   while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
   return text;
 }
-std::string_view without_blanks(std::string_view text) {
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  return without_blanks_behind(text);
-}
+std::string_view without_blanks(std::string_view text) { return trim(text, " \t\r\n"); }
 
 std::string_view last_word(std::string_view text) {
   text = without_blanks_behind(text);

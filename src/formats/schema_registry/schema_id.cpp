@@ -46,8 +46,7 @@ Result<std::string_view> take_id(std::string_view& bytes) {
 
 std::string path_of(std::string_view id) {
   if (id[0] == '\0') return "/schemas/ids/" + std::to_string(big_endian(id));
-  const std::string guid = with_uuid_dashes(to_hex(id.substr(1)));
-  return "/schemas/guids/" + guid;
+  return "/schemas/guids/" + with_uuid_dashes(to_hex(id.substr(1)));
 }
 
 std::string number_id(uint32_t number) {

@@ -14,10 +14,6 @@ constexpr size_t kHeaderBytes = 8;
 constexpr size_t kSuffixBytes = 5;
 constexpr char kUint = static_cast<char>(Type::uint32);
 
-size_t number_at(std::string_view bytes, size_t at, size_t width) {
-  return big_endian(bytes.substr(at, width));
-}
-
 // A uint has three encodings.
 size_t uint_bytes(char code) {
   if (code == kUint) return kSuffixBytes;
@@ -31,7 +27,7 @@ void apply_format(std::string& output, size_t at) {
   at += uint_bytes(output[at]);
   if (output[at] != '\xa0' && output[at] != '\xb0') return;
   const size_t width = output[at] == '\xa0' ? 1 : 4;
-  const size_t tag_bytes = number_at(output, at + 1, width);
+  const size_t tag_bytes = big_endian(output.substr(at + 1, width));
   const size_t format = at + 1 + width + tag_bytes;
   if (tag_bytes < kSuffixBytes || output[format - kSuffixBytes] != kUint) return;
   // The suffix and Proton's 0 change places.
@@ -53,7 +49,7 @@ std::string format_suffix(uint32_t format) {
 void apply_formats(std::string& output, size_t begin) {
   while (begin < output.size()) {
     const std::string_view rest = std::string_view(output).substr(begin);
-    const size_t size = rest.starts_with("AMQP") ? kHeaderBytes : number_at(rest, 0, 4);
+    const size_t size = rest.starts_with("AMQP") ? kHeaderBytes : big_endian(rest.substr(0, 4));
     if (size < kHeaderBytes || size > rest.size()) return;  // a failing transport ends anywhere
     if (rest.substr(kHeaderBytes, size - kHeaderBytes).starts_with(kTransfer))
       apply_format(output, begin + kHeaderBytes + kTransfer.size());

@@ -21,10 +21,6 @@ int64_t first_number(const Texts& texts) {
   return texts.empty() ? 0 : Value(texts.front()).to_int().value_or(0);
 }
 
-bool among(const Texts& texts, const std::string& text) {
-  return std::ranges::find(texts, text) != texts.end();
-}
-
 }  // namespace
 
 BlockedRows::BlockedRows(sql::Database& database, Clock& clock, const TableShape& shape)
@@ -89,7 +85,8 @@ async<Result<std::optional<BlockedRows::Jump>>> BlockedRows::survey(const ReadRe
   if (oldest->rows.empty()) co_return out;
   // A send that hangs blocks its key too.
   const std::string first_key = oldest->rows[0][1].to_text();
-  if (among(read.busy_keys, first_key) && !among(*keys, first_key)) keys->push_back(first_key);
+  if (std::ranges::contains(read.busy_keys, first_key) && !std::ranges::contains(*keys, first_key))
+    keys->push_back(first_key);
   if (keys->empty() || keys->size() > kKeysMax) co_return out;
   const Result<void> advanced = co_await advance_horizon();
   if (!advanced) co_return advanced.error();
@@ -124,7 +121,7 @@ async<std::optional<BlockedRows::Jump>> BlockedRows::jump_for(const DataTrip& tr
   for (const FailedMark& mark : trip.failed)
     if (mark.to != FailedMark::To::dead) blocked->push_back(mark.key);
   const auto waits = [&](const std::string& key) {
-    return among(*blocked, key) || among(trip.read->busy_keys, key);
+    return std::ranges::contains(*blocked, key) || std::ranges::contains(trip.read->busy_keys, key);
   };
   co_return trip.read->untried || std::ranges::all_of(jump_->keys, waits) ? jump_ : std::nullopt;
 }

@@ -36,16 +36,14 @@ MYSQL_TIME to_mysql(WallTime time) {
   return out;
 }
 
-std::string two_digits(unsigned number) { return zero_padded(number, 2); }
-
 std::string date_text(const MYSQL_TIME& t) {
-  return zero_padded(t.year, 4) + "-" + two_digits(t.month) + "-" + two_digits(t.day);
+  return zero_padded(t.year, 4) + "-" + zero_padded(t.month, 2) + "-" + zero_padded(t.day, 2);
 }
 
 std::string time_text(const MYSQL_TIME& t) {
   std::string out = t.neg ? "-" : "";
-  out += two_digits(t.hour + (t.time_type == MYSQL_TIMESTAMP_TIME ? t.day * 24 : 0)) + ":" +
-         two_digits(t.minute) + ":" + two_digits(t.second);
+  out += zero_padded(t.hour + (t.time_type == MYSQL_TIMESTAMP_TIME ? t.day * 24 : 0), 2) + ":" +
+         zero_padded(t.minute, 2) + ":" + zero_padded(t.second, 2);
   if (t.second_part == 0) return out;
   std::string fraction = zero_padded(t.second_part, 6);
   while (fraction.back() == '0') fraction.pop_back();

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <map>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "expr/time_zone.hpp"
 
@@ -17,12 +18,6 @@ constexpr double kJulianOf1970 = 2'440'587.5;
 constexpr int64_t kFirst = -62'135'596'800'000'000;  // 0001-01-01
 constexpr int64_t kLast = 253'402'300'799'999'999;   // the end of 9999
 constexpr double kSecondsEnd = 253'402'300'800;  // the year 10000 in seconds, 1978 in milliseconds
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && text.front() <= ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() <= ' ') text.remove_suffix(1);
-  return text;
-}
 
 std::string_view text_of(sqlite3_value* value) {
   const auto* const text = reinterpret_cast<const char*>(sqlite3_value_text(value));
@@ -63,7 +58,7 @@ void drom_utc(sqlite3_context* context, int, sqlite3_value** values) {
   }
   if (sqlite3_value_type(values[0]) != SQLITE_TEXT) return sqlite3_result_value(context, values[0]);
   constexpr size_t kDateSize = 10;
-  const std::string_view text = trimmed(text_of(values[0]));
+  const std::string_view text = trim(text_of(values[0]), " \t\r\n");
   const Result<WallTime> local = parse_iso8601(text);
   if (!local || text.find_first_of("Zz+-", kDateSize) != std::string_view::npos)
     return sqlite3_result_value(context, values[0]);
@@ -89,7 +84,7 @@ std::optional<int64_t> microseconds_of(double number) {
 }
 
 std::optional<int64_t> microseconds_of(std::string_view text) {
-  text = trimmed(text);
+  text = trim(text, " \t\r\n");
   double number = 0;
   if (to_number(text, number)) return microseconds_of(number);
   const Result<WallTime> time = parse_iso8601(text);

@@ -17,10 +17,7 @@ bool is_first_keyword(const std::vector<std::string_view>& tokens) {
 }
 
 std::string unquoted(std::string_view literal) {
-  std::string out;
-  for (size_t at = 1; at + 1 < literal.size(); at += literal[at] == '\'' ? 2U : 1U)
-    out += literal[at];
-  return out;
+  return literal.size() < 2 ? "" : replace_all(literal.substr(1, literal.size() - 2), "''", "'");
 }
 
 void find_in(const std::vector<std::string_view>& tokens, ContextChanges& out) {
