@@ -20,6 +20,8 @@ bool ends_with_word(std::string_view name, std::string_view word) {
          (std::islower(before) != 0 && std::isupper(static_cast<unsigned char>(name[at])) != 0);
 }
 
+constexpr const char* kFileNoun = "the file name";
+
 class ExpectedValue final : public Expression {
  public:
   ExpectedValue(ExpressionPtr inner, const char* noun)
@@ -47,16 +49,11 @@ class ExpectedValue final : public Expression {
 
 const char* identifier_named(std::string_view name) {
   static constexpr std::pair<std::string_view, const char*> kNouns[] = {
-      {"key", "the key"},
-      {"id", "the id"},
-      {"fileName", "the file name"},
-      {"path", "the path"},
-      {"url", "the URL"},
-      {"uri", "the URI"},
-      {"topic", "the topic"},
-      {"delay", "the delay"},
-      {"correlation", "the key"},
-      {"correlationExpression", "the key"}};
+      {"key", "the key"},         {"id", "the id"},
+      {"fileName", kFileNoun},    {"path", "the path"},
+      {"url", "the URL"},         {"uri", "the URI"},
+      {"topic", "the topic"},     {"delay", "the delay"},
+      {"correlation", "the key"}, {"correlationExpression", "the key"}};
   for (const auto& [word, noun] : kNouns)
     if (ends_with_word(name, word)) return noun;
   return nullptr;
@@ -64,8 +61,10 @@ const char* identifier_named(std::string_view name) {
 
 ExpressionPtr identifying(ExpressionPtr expression, const char* noun) {
   // One without a location can be registered, and so be in use elsewhere.
-  if (expression && (expression->written_as.where || expression.use_count() == 1))
+  if (expression && (expression->written_as.where || expression.use_count() == 1)) {
     expression->written_as.identifier = noun;
+    expression->written_as.names_file = noun && std::string_view(noun) == kFileNoun;
+  }
   return expression;
 }
 

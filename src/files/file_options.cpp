@@ -67,8 +67,9 @@ Result<Target> parse_target(const Config& config, std::string_view name) {
   Result<Target> out = Target::parse(name, config.text(name), config.is_data(name));
   // A failed file often lacks what the route computes, and it replaces no other file.
   if (out && out->expression() && name != "moveFailed")
-    out->expression()->written_as = {std::make_shared<const Location>(config.where(name)),
-                                     "the file name"};
+    out->expression()->written_as = {.where = std::make_shared<const Location>(config.where(name)),
+                                     .identifier = "the file name",
+                                     .names_file = true};
   return out;
 }
 
@@ -173,12 +174,6 @@ FileExist exist_of(const std::string& text) {
   return text == "Move" ? FileExist::move : FileExist::override;
 }
 
-ExpressionPtr name_in(const Config& config, std::string_view option) {
-  ExpressionPtr out = config.expression(option);
-  if (out) out->written_as.names_file = true;
-  return out;
-}
-
 Result<void> read_append(const Config& config, ProducerOptions& out) {
   out.append_chars = replace_all(replace_all(config.text("appendChars"), "\\n", "\n"), "\\r", "\r");
   if (out.charset.empty() || out.exist != FileExist::append) return {};
@@ -241,7 +236,7 @@ Result<ConsumerOptions> consumer_options(const Config& config, const Site& site,
   Result<void> read = read_sort(config.text("sortBy"), out.scan);
   if (read) read = read_filter(config, out.scan.filter);
   if (read) read = read_outcome(config, out);
-  out.file_name = name_in(config, "fileName");
+  out.file_name = config.expression("fileName");
   if (read) read = read_idempotent(config, context, out);
   if (!read) return read.error();
   Result<DoneName> done = DoneName::parse(config.text("doneFileName"));
@@ -256,7 +251,7 @@ Result<ProducerOptions> producer_options(const Config& config, const Site& site)
   read_common(config, site, out);
   out.exist = exist_of(config.text("fileExist"));
   out.temp_prefix = config.text("tempPrefix");
-  out.temp_name = name_in(config, "tempFileName");
+  out.temp_name = config.expression("tempFileName");
   out.keep_modified = config.flag("keepLastModified");
   if (out.temp_name && out.exist == FileExist::append)
     return config_error("fileExist=Append writes no temporary file", "leave tempFileName out");
@@ -267,7 +262,7 @@ Result<ProducerOptions> producer_options(const Config& config, const Site& site)
   out.transacted = config.flag("transacted");
   if (out.temp_prefix.find('/') != std::string::npos)
     return config_error("tempPrefix '" + out.temp_prefix + "' names a folder");
-  out.file_name = name_in(config, "fileName");
+  out.file_name = config.expression("fileName");
   const Result<void> read = read_target(config, "moveExisting", out.move_existing);
   if (!read) return read.error();
   if (out.exist == FileExist::move && !out.move_existing)

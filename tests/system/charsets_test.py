@@ -169,7 +169,7 @@ class Files(unittest.TestCase):
         (self.folder / "in/a").write_bytes(body)
         steps = [{"transacted": {}}, {"to": "sql:INSERT INTO seen VALUES ('x')"}, {"setBody": {"simple": "city: ${body}"}}]
         (self.folder / "routes.yaml").write_text(json.dumps([
-            {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"path": str(database), "init": "CREATE TABLE seen(a)"}}]},
+            {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": str(database), "init": "CREATE TABLE seen(a)"}}]},
             {"errorHandler": {"deadLetterChannel": {"deadLetterUri": f"file:{self.folder}/dead?fileName=a"}}},
             {"from": {"uri": f"file:{self.folder}/in?delay=50", "steps": steps}}], indent=1))
         with Process([PROGRAM, "run", self.folder / "routes.yaml"], self.folder / "log"):

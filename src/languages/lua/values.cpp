@@ -224,7 +224,7 @@ Result<Value> read(lua_State* state, const Value* before, size_t depth) {
       const auto known = strings.find(text);
       Value out = known != strings.end() ? known->second : text_or_bytes(text);
       // It would be bytes of two charsets, or a part of a character.
-      if (known == strings.end() && out.is_bytes())
+      if (known == strings.end() && (out.is_bytes() || text.contains('\0')))
         for (const auto& [bytes, given] : strings)
           if (Result<void> fine = check_labelled(given); !fine) return std::move(fine.error());
       // In a document it would be written in base64.
