@@ -251,7 +251,11 @@ class Planted(Repository):
     def test_a_header_that_needs_an_earlier_include(self):
         self.plant("alone", "src/two.hpp", "#pragma once\ninline int two() { return one() + 1; }\n", "src/two.hpp does not compile")
 
-    def test_a_source_that_needs_its_neighbour(self):
+    def test_a_new_source_that_needs_its_neighbour(self):
+        self.plant("tidy", "src/b.cpp", "int three() { return one() + 2; }\n", "undeclared identifier 'one'")
+
+    def test_an_old_source_that_needs_its_neighbour(self):
+        self.enterContext(mock.patch.object(lint_new, "LAST_UNCHECKED", "HEAD"))
         self.plant("alone", "src/b.cpp", "int three() { return one() + 2; }\n", "src/b.cpp does not compile")
 
     def test_a_finding_of_clang_tidy_in_a_group(self):

@@ -81,17 +81,21 @@ class Template final : public Node {
   Result<Operand> evaluate(Frame& frame) const override {
     TextBuilder out;
     bool is_text = true;
+    const Expression* const whole = frame.root.expression;
     for (const NodePtr& part : parts_) {
       Result<Operand> value = part->evaluate(frame);
       if (!value) return value;
       if (needs_decoding(value->get())) [[unlikely]] {
-        const Expression* const whole = frame.root.expression;
         if (frame.root.digests || (whole && whole->written_as.names_file) ||
             !value->get().as_bytes()->is_received())
           is_text = false;
         else if (Result<void> decoded = frame.decode(*value); !decoded)
           return std::move(decoded.error());
       }
+      if (value->get().is_list() || value->get().is_object()) [[unlikely]]
+        if (Result<void> fine = check_labelled(value->get());
+            !fine && !(whole && whole->written_as.is_shown))
+          return std::move(fine.error());
       if (out.append(value->get()) || (!frame.identifier() && !value->get().is_object())) continue;
       if (Result<void> told = report_odd_part(frame, part, value->get()); !told)
         return std::move(told.error());

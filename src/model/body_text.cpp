@@ -18,6 +18,12 @@ bool is_undecoded_text(const Value& value) {
 }
 
 Result<void> check_labelled(const Value& value) {
+  if (const List* const list = value.as_list())
+    for (const Value& item : *list)
+      if (Result<void> fine = check_labelled(item); !fine) return fine;
+  if (const Object* const object = value.as_object())
+    for (const auto& [name, item] : *object)
+      if (Result<void> fine = check_labelled(item); !fine) return fine;
   if (!value.is_bytes() || !value.as_bytes()->label() || !needs_decoding(value)) return {};
   std::string buffer;
   Result<std::string_view> text = text_to_parse(value, buffer);

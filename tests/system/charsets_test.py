@@ -27,9 +27,9 @@ READERS = {
     "converted": [{"convertBodyTo": {"type": "String"}}],
     "typed": [{"setBody": {"simple": "${bodyAs(String)}"}}],
     "json-template": [{"setBody": {"json": {"a": "${body}"}}}, {"setBody": {"simple": "${body[a]}"}}, {"marshal": {"json": {}}}],
-    "json-variable": [{"setVariable": {"name": "a", "simple": "${body}"}}, {"setBody": {"constant": "other"}},
-                      {"setVariable": {"name": "b", "json": ["${variable.a}"]}}, {"setBody": {"simple": "${toJson(${variable.b})}"}},
-                      {"setBody": {"simple": "${substring(1,-1)}"}}],
+    **{f"json-variable-{way}": [{"setVariable": {"name": "a", "json": ["${body}"]}}, {"setBody": {"constant": "other"}},
+                                {"setBody": {"simple": text}}, {"setBody": {"simple": "${substring(1,-1)}"}}]
+       for way, text in {"function": "${toJson(${variable.a})}", "joined": "${variable.a}${header.none}", "body": "${variable.a}"}.items()},
     "lua-joined": [{"setBody": {"lua": "return 'é' .. body"}}, {"setBody": {"lua": "return body:sub(3)"}}],
     "json-format": [{"marshal": {"json": {}}}],
     "json-function": [{"setBody": {"simple": "${toJson(${body})}"}}],

@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <type_traits>
 
-#include "codec/jackson.hpp"
 #include "config/first_mistakes.hpp"
 #include "config/identifiers.hpp"
 #include "config/option_value.hpp"
 #include "eip/send/written_targets.hpp"
 #include "expr/variables.hpp"
+#include "model/attachment.hpp"
 #include "model/body_text.hpp"
 #include "spi/attachments/call_headers.hpp"
 #include "spi/attachments/postponed.hpp"
@@ -73,15 +73,22 @@ struct Assignment {
   bool reads_body() const { return value->reads_body() || !name.fixed(); }
 };
 
-// A target would write such a text in base64, if a step put it into a document.
-bool holds_undecoded_text(const Exchange& exchange) {
-  const auto is_one = [](const auto& entry) {
-    return entry.second.is_bytes() && !check_labelled(entry.second);
+// A target would write a text that cannot be decoded in base64, if it were part of the body's
+// document. Another place can keep such a document, as for the attachments of a mail.
+Result<void> check_document(const Value& value, bool is_body, Exchange& exchange) {
+  struct KeepsOne {};
+  const auto is_one = [](const Value& one) { return one.is_bytes() && !check_labelled(one); };
+  const auto has_one = [&](const auto& all) {
+    return std::ranges::any_of(all, [&](const auto& entry) { return is_one(entry.second); });
   };
-  return !check_labelled(exchange.message.body) ||
-         std::ranges::any_of(exchange.message.headers, is_one) ||
-         std::ranges::any_of(exchange.variables, is_one) ||
-         std::ranges::any_of(exchange.properties, is_one);
+  if (!is_one(exchange.message.body) && !has_one(exchange.message.headers) &&
+      !has_one(exchange.variables) && !has_one(exchange.properties) &&
+      !attached<KeepsOne>(exchange))
+    return {};
+  if (is_body) return check_labelled(value);
+  if (!attached<KeepsOne>(exchange))
+    attach_lasting(exchange, typeid(KeepsOne), std::make_shared<KeepsOne>());
+  return {};
 }
 
 template <class Target>
@@ -90,8 +97,9 @@ void assign(const Processor& step, const Assignment& assignment, Exchange& excha
   std::string computed;
   Result<Value> value = attempt(step, exchange, scope, [&] {
     Result<Value> out = assignment.value->evaluate(exchange, scope);
-    if (out && (out->is_object() || out->is_list()) && holds_undecoded_text(exchange))
-      if (Result<void> fine = codec::check_writable(*out); !fine) out = std::move(fine.error());
+    if (out && (out->is_object() || out->is_list()))
+      if (Result<void> fine = check_document(*out, std::is_same_v<Target, ToBody>, exchange); !fine)
+        out = std::move(fine.error());
     if (out && !assignment.name.fixed()) {
       Result<std::string> name = assignment.name.compute(exchange, scope);
       if (name) computed = std::move(*name);
