@@ -19,7 +19,7 @@ constexpr std::array<std::string_view, 4> kChanges = {"into", "update", "delete"
 std::string take_word(std::string_view& text) {
   std::string word;
   while (!text.empty()) {
-    const auto c = static_cast<unsigned char>(text.front());
+    const char c = text.front();
     size_t length = 1;
     if (is_letter_or_digit(c, "_"))
       word += small_letter(c);
