@@ -9,7 +9,6 @@
 #include "config/option_value.hpp"
 #include "eip/send/written_targets.hpp"
 #include "expr/variables.hpp"
-#include "model/attachment.hpp"
 #include "model/body_text.hpp"
 #include "spi/attachments/call_headers.hpp"
 #include "spi/attachments/postponed.hpp"
@@ -75,20 +74,15 @@ struct Assignment {
 
 // A target would write a text that cannot be decoded in base64, if it were part of the body's
 // document. Another place can keep such a document, as for the attachments of a mail.
-Result<void> check_document(const Value& value, bool is_body, Exchange& exchange) {
-  struct KeepsOne {};
-  const auto is_one = [](const Value& one) { return one.is_bytes() && !check_labelled(one); };
-  const auto has_one = [&](const auto& all) {
-    return std::ranges::any_of(all, [&](const auto& entry) { return is_one(entry.second); });
+bool may_hold_undecoded_text(const Exchange& exchange) {
+  const auto has_one = [](const auto& all) {
+    return std::ranges::any_of(all, [](const auto& entry) {
+      return entry.second.is_bytes() || entry.second.is_list() || entry.second.is_object();
+    });
   };
-  if (!is_one(exchange.message.body) && !has_one(exchange.message.headers) &&
-      !has_one(exchange.variables) && !has_one(exchange.properties) &&
-      !attached<KeepsOne>(exchange))
-    return {};
-  if (is_body) return check_labelled(value);
-  if (!attached<KeepsOne>(exchange))
-    attach_lasting(exchange, typeid(KeepsOne), std::make_shared<KeepsOne>());
-  return {};
+  const Value& body = exchange.message.body;
+  return (body.is_bytes() && !check_labelled(body)) || has_one(exchange.message.headers) ||
+         has_one(exchange.variables) || has_one(exchange.properties);
 }
 
 template <class Target>
@@ -97,9 +91,9 @@ void assign(const Processor& step, const Assignment& assignment, Exchange& excha
   std::string computed;
   Result<Value> value = attempt(step, exchange, scope, [&] {
     Result<Value> out = assignment.value->evaluate(exchange, scope);
-    if (out && (out->is_object() || out->is_list()))
-      if (Result<void> fine = check_document(*out, std::is_same_v<Target, ToBody>, exchange); !fine)
-        out = std::move(fine.error());
+    if (std::is_same_v<Target, ToBody> && out && (out->is_object() || out->is_list()) &&
+        may_hold_undecoded_text(exchange))
+      if (Result<void> fine = check_labelled(*out); !fine) out = std::move(fine.error());
     if (out && !assignment.name.fixed()) {
       Result<std::string> name = assignment.name.compute(exchange, scope);
       if (name) computed = std::move(*name);
