@@ -71,8 +71,9 @@ class Programs(unittest.TestCase):
         self.assertRegex(report, r"(?s)\d kills.*C\+\+ functions \(orders.cpp:\d+.* 0 faults")
 
     def test_the_example_by_pkg_config(self):
-        self.by_pkg_config("g++", [EXAMPLE / "main.cpp", EXAMPLE / "orders.cpp"], ["libpq", "spdlog"])
-        self.expect_service()
+        for compiler, linker in (CLANG, LINKER), ("g++", []):
+            self.by_pkg_config(compiler, [EXAMPLE / "main.cpp", EXAMPLE / "orders.cpp", *linker], ["libpq", "spdlog"])
+            self.expect_service()
 
     def test_the_converters_of_the_guide(self):
         write(ROOT / "docs/guide/cpp-types.md", self.folder)
