@@ -323,6 +323,12 @@ TEST(JsonDifferential, AgreesOnRarities) {
     }
 }
 
+TEST(JsonDifferential, ReadsAsDeepAsTheCallerAllows) {
+  const std::string text = std::string(200, '[').append(200, ']');
+  EXPECT_TRUE(parse_json(text, 200).ok());
+  EXPECT_TRUE(parse_json(text, 199).error().what.contains("nested deeper than 199 levels"));
+}
+
 TEST(JsonDifferential, WritesEveryKindAcrossTheEndOfTheBuffer) {
   const List tail{"short", "a\x02\"b", INT64_MIN, Decimal{"1.50"}, true, nullptr, List()};
   for (size_t size = 4000; size < 4110; ++size) {

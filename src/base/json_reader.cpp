@@ -17,10 +17,7 @@ namespace {
 class QuickReader {
  public:
   QuickReader(const char* end, const JsonRules& rules, DuplicateKey& twice)
-      : end_(end),
-        twice_(twice),
-        unique_keys_(rules.unique_keys),
-        depth_max_(std::min(rules.depth_max, kLevelsMax)) {}
+      : end_(end), twice_(twice), unique_keys_(rules.unique_keys), depth_max_(rules.depth_max) {}
 
   [[gnu::always_inline]] const char* skip_space(const char* at) const {
     while (at != end_ && *at <= ' ' && (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t'))
@@ -49,7 +46,6 @@ class QuickReader {
     uint16_t entries = 0;
     uint16_t items = 0;
   };
-  static constexpr size_t kLevelsMax = 2 * kJsonDepthMax;
   static constexpr size_t kFirstEntries = 6;
   static constexpr size_t kFirstItems = 12;
   static uint16_t room_of(size_t size) {

@@ -18,7 +18,7 @@ struct DuplicateKey {
   const char* end = nullptr;  // in the text; null if no key was the cause
 };
 
-// Reads valid JSON into `out`, which is null. False for anything else, and beyond 128 levels.
+// Reads valid JSON into `out`, which is null. False for anything else.
 bool read_json_quickly(std::string_view text, const JsonRules& rules, Value& out,
                        DuplicateKey& twice);
 
