@@ -22,8 +22,10 @@ def in_turn(tests: list[Test], rules: Rules, costs: dict[str, Cost], cores: int)
     places = schedule.placed(tests, rules | {"background": []}, costs | {name: Cost(cpu, cpu) for name, cpu in busy.items()}, cores)
     first = [test.name for test in tests if schedule.matches(test, rules["deadline"]["first"])]
     for test in tests:
+        if test.name in busy:
+            places[test.name]["TIMEOUT"] = 3600  # a linter's time follows the size of the change
         if schedule.matches(test, rules["deadline"]["always"]):
-            places[test.name] |= {"COST": 9_000, "TIMEOUT": 3600}
+            places[test.name]["COST"] = 9_000
         elif test.name not in first:
             places[test.name] |= {"COST": random.uniform(1, 1000), "DEPENDS": first}
     return places
