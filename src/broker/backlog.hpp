@@ -15,9 +15,10 @@ namespace drom::broker {
 
 class Backlog {
  public:
-  // Numbers rise in the order of the queue. An empty key asks for no order.
-  void add(uint64_t number, std::string key, SteadyTime due = {}) {
-    waiting_.emplace_hint(waiting_.end(), number, Waiting{std::move(key), due});
+  // Numbers rise in the order of the queue. An empty key asks for no order, but no later entry passes
+  // one that `leads`.
+  void add(uint64_t number, std::string key, SteadyTime due = {}, bool leads = false) {
+    waiting_.emplace_hint(waiting_.end(), number, Waiting{std::move(key), due, leads});
   }
 
   void bring_forward(uint64_t number) {
@@ -38,9 +39,10 @@ class Backlog {
     ++poll_;
     passed_over_ = 0;
     for (auto at = waiting_.begin(); at != waiting_.end() && out.numbers.size() < max;) {
-      const auto& [key, due] = at->second;
+      const auto& [key, due, leads] = at->second;
       if (due > now) {
         out.next_due = std::min(out.next_due, due);
+        if (leads) break;
         delayed.insert(key);
       } else if (key.empty() || (!delayed.contains(key) && enter(key))) {
         out.numbers.push_back(at->first);
@@ -66,6 +68,7 @@ class Backlog {
         out.next_due = std::min(out.next_due, one.due);
       else
         ready.emplace_back(one.due, number);
+      if (one.leads) break;
     }
     std::ranges::sort(ready);
     ready.resize(std::min(ready.size(), max));
@@ -88,6 +91,7 @@ class Backlog {
   struct Waiting {
     std::string key;
     SteadyTime due;
+    bool leads;
   };
   struct Running {
     uint64_t poll = 0;

@@ -192,11 +192,6 @@ Backlog::Taken Session::take(size_t max) {
   if (taken.numbers.empty()) return taken;
   target.went(taken.numbers.size());
   const Delivery& first = *items_.at(taken.numbers.front()).delivery;
-  if (allowed != SIZE_MAX && first.failures == 0 && first.key.empty() &&
-      parts_.options.concurrent == 1 && !std::exchange(source_->warned_of_probes, true))
-    warn(
-        "later messages probe the failing target, so one without a key can overtake those that have failed "
-        "(if their order matters, let the error handler redeliver until the target is back)");
   if (!is_suspect(first)) return taken;
   suspect_ = Suspect{taken.numbers.front()};
   return admit_suspect();
@@ -322,7 +317,10 @@ void Session::failed(uint64_t number, Item& item, const Error& error) {
     source_->retries.failed(id, now, verdict.delay);
     waiting_.add(verdict.awaits, number, number, now);
   }
-  backlog_.add(number, item.delivery->key, now + verdict.delay);
+  // No other message would reach that target, so probing with one could only change the order.
+  const bool leads = error.kind == ErrorKind::not_connected && !error.destination &&
+                     parts_.options.concurrent == 1;
+  backlog_.add(number, item.delivery->key, leads ? now : now + verdict.delay, leads);
 }
 
 void Session::give_up(uint64_t number, DeadLetter letter, const std::string& place) {

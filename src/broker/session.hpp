@@ -24,7 +24,6 @@ struct Source {
   std::optional<int64_t> ran_alone{};  // the last suspect that this process has begun
   bool had_suspect = false;
   bool warned = false;
-  bool warned_of_probes = false;
   bool failed = false;  // the engine knows of a failure, and of no read since
   // The identities of messages that went back to the broker, by their fingerprint.
   std::multimap<int64_t, int64_t> returned{};

@@ -2,10 +2,12 @@
 
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/rollback_mark.hpp"
+#include "machines/verdict.hpp"
 #include "spi/attachments/caller.hpp"
 #include "spi/attachments/handling.hpp"
 #include "spi/destinations.hpp"
 #include "spi/grouped_messages.hpp"
+#include "spi/outage_rule.hpp"
 
 namespace drom {
 namespace {
@@ -95,12 +97,17 @@ bool Gathering::survives(size_t index, Exchange& failed) {
     failures_.emplace_back(std::move(failure));
   }
   if (rules_.stop_on_exception || unit_) return false;
-  // A part that should have become a dead letter must not be dropped as a tolerated failure.
+  // Neither an outage nor a part that should have become a dead letter is a tolerated failure.
   const bool tolerant =
       rules_.counts_failures() || ((rules_.by_name || rules_.merge.skips_failed) && !has_caller_);
   if (failed.error->kind == ErrorKind::cancelled)
     return was_turned_back(*failed.error) && !tolerant;
   if (tolerant && Handling::lacks_dead_letter(failed)) return false;
+  if (rules_.counts_failures() && may_be_outage(*failed.error)) return false;
+  // The later pieces would overtake it, and come again with the whole message.
+  if (rules_.pieces && waits_out_outage(failed) && !failed.error->destination &&
+      failed.error->kind == ErrorKind::not_connected)
+    return false;
   if (!rules_.counts_failures()) return true;
   if (failed_ == rules_.failures_max) return false;
   // Failures often arrive first, so the parts that run before this one count too.

@@ -24,17 +24,6 @@ constexpr size_t kYieldEvery = 1024;  // parcels
 
 }  // namespace
 
-void GroupClaim::add(const Exchange& exchange) const {
-  hold->add(attached<AckHold>(exchange));
-  for (const std::shared_ptr<AckHold>& taken : Completions::holds(exchange)) hold->add(taken);
-}
-
-void GroupClaim::end(const std::shared_ptr<const Error>& error) const {
-  if (error) hold->fail(error);
-  if (moving) hold->move(-1);
-  hold->release();
-}
-
 class HoldingStep::AfterCommit final : public DeferredAction {
  public:
   AfterCommit(HoldingStep& step, Value key, Exchange exchange, const Scope& scope)
@@ -62,6 +51,7 @@ HoldingStep::HoldingStep(HolderFacts facts, size_t workers_max, const StepSpec& 
       workers_max_(workers_max),
       alarm_(shard_.clock.make_alarm()) {
   facts_.name = spec.name;
+  facts_.where = spec.where;
   facts_.route = context.route_id();
   facts_.upstream = route_.upstream;
   holders_.steps.push_back(this);  // before its children, which are flushed after it
@@ -199,7 +189,14 @@ async<> HoldingStep::work() {
     if (keeps_original_) exchange.original = std::make_shared<const Message>(exchange.message);
     scope.errors = handles_errors_ ? route_.errors : nullptr;
     running_.push_back(parcel.claim.hold);
-    co_await children_->run(batch, scope);
+    exchange.redeliverable = parcel.claim.hold->returnable();
+    if (!exchange.failed()) {
+      co_await children_->run(batch, scope);
+    } else if (route_.errors) {
+      exchange.error->where = facts_.route + "/" + facts_.name;
+      Step none;  // without a copy from before, no step is repeated
+      co_await route_.errors->handle(exchange, nullptr, none, scope);
+    }
     if (batch.front().completions) co_await Completions::run(batch);
     spans.end();
     std::erase(running_, parcel.claim.hold);
@@ -256,12 +253,6 @@ void HoldingStep::close() {
   closed_ = true;
   alarm_->ring();
   room_.ring_all();
-  const Pending left = pending();
-  if (left.groups == 0) return;
-  shard_.log.warn(facts_.route, facts_.name + " stops with " + std::to_string(left.messages) +
-                                    " messages in " + std::to_string(left.groups) +
-                                    " open groups; those that no source keeps are lost "
-                                    "(forceCompletionOnStop sends open groups on)");
 }
 
 void HoldingStep::read(Samples& out, Labels labels, int nth) const {

@@ -14,22 +14,6 @@ namespace drom {
 // Longer waits would overflow a SteadyTime.
 inline constexpr int64_t kHoldMsMax = int64_t{10} * 365 * 24 * 3600 * 1000;
 
-// The claim of a step on the messages of one group.
-struct GroupClaim {
-  std::shared_ptr<AckHold> hold = std::make_shared<AckHold>();
-  bool moving = false;
-
-  // Claims the message and what the exchange has taken from other sources.
-  void add(const Exchange& exchange) const;
-  void set_moving() {
-    if (!std::exchange(moving, true)) hold->move(1);
-  }
-  // Gives up the claim; `error` is null for success. Call it once.
-  void end(const std::shared_ptr<const Error>& error) const;
-  // A group with a member that no source has any more stays, at the price of duplicates.
-  bool must_return() const { return hold->stale() && hold->returnable(); }
-};
-
 struct GroupFigures {
   size_t open, messages;
   milliseconds oldest;
@@ -84,6 +68,7 @@ class HoldingStep : public AsyncProcessor, public Holder {
   void send(Parcel parcel);
   void discard(const GroupClaim& claim);
   void add_to(const GroupClaim& claim, const Exchange& exchange) const;
+  bool engine_stops() const { return holders_.engine_stops; }
   SteadyTime now() const { return shard_.clock.steady(); }
 
  private:

@@ -53,7 +53,10 @@ Producer* EngineContext::producer(const std::string& uri, const std::vector<Opti
   if (!place().diagnostics) FixedTargets::of(*this).all.push_back({uri, parameters, where});
   Producer* const found = endpoints_.producer(uri, parameters, where);
   if (!found) return nullptr;
-  joins(found->data_source(), where);
+  if (found->only_reads())
+    reads(found->data_source(), where);
+  else
+    joins(found->data_source(), where);
   std::optional<CallSites::Uncertain> can_be_refused;
   if (note_guarded_send(*found, where, *this)) can_be_refused.emplace(*this);
   Endpoint& target = *endpoint(uri, parameters, where);
@@ -74,6 +77,12 @@ Result<DynamicTarget> EngineContext::dynamic_target(const std::string& uri, UriA
 }
 
 void EngineContext::joins(const std::string& data_source, const Location& where) {
+  RouteGraph::Route& route = RouteGraph::current(*this);
+  if (!data_source.empty() && (in_unit() || route.is_inline)) route.writes.insert(data_source);
+  reads(data_source, where);
+}
+
+void EngineContext::reads(const std::string& data_source, const Location& where) {
   if (!in_unit() || data_source.empty()) return;
   std::string& joined = *place().unit;
   if (joined.empty()) joined = data_source;

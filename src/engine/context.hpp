@@ -94,6 +94,8 @@ class EngineContext final : public BuildContext {
   bool will_start() const override { return s_.will_start; }
 
  private:
+  void reads(const std::string& data_source, const Location& where);
+
   std::shared_ptr<void>& shared_slot(std::type_index type) override;
   const BuildPlace& place() const { return places_.back(); }
 

@@ -403,7 +403,7 @@ async<> Engine::Impl::wait_for_stop(std::function<bool()> end_early) {
     const bool asked = co_await stop_asked->wait(interval);
     if (asked || (end_early && end_early())) break;
     if (!run_end) continue;
-    const RunProgress progress = co_await shards.progress();
+    const RunProgress progress = co_await shards.progress(run_end->question());
     const bool ends = run_end->review(progress, clock().steady());
     show_progress(ends ? "" : run_end->short_line(progress, clock().steady()));
     if (ends) break;

@@ -8,7 +8,6 @@
 #include "eip/batch/batch_plan.hpp"
 #include "eip/consumer_names.hpp"
 #include "eip/from_variable.hpp"
-#include "eip/inbox_checks.hpp"
 #include "eip/merged_lists.hpp"
 #include "eip/send/read_replies.hpp"
 #include "eip/statement_order.hpp"
@@ -27,6 +26,7 @@
 #include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/load/send_targets.hpp"
 #include "spi/placement.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/sandboxed_expression.hpp"
@@ -49,6 +49,13 @@ void describe_source(Endpoint& source, StepPlace& place, RouteRunner& runner,
   place.describer = interface_of<EndpointSpans>(source);
   if (const ComponentInfo* const component = registry.component_of(place.endpoint))
     runner.set_attempt_header(component->attempts);
+}
+
+bool keeps_messages(const RouteGraph::Route& route, const Consumer& consumer) {
+  const EndpointTraits traits = route.endpoint->traits();
+  if (traits.semantics && traits.semantics->source != DeliverySemantics::Source::redelivers)
+    return false;
+  return (reads_store(route) && !traits.only_looks) || consumer.traits().unsettled_max > 0;
 }
 
 void place_source(const BuiltRoute& route, BuildContext& context) {
@@ -74,6 +81,7 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
   find_read_replies(spec.routes, context_);
   std::vector<BuiltRoute> routes;
   for (const RouteSpec& route : spec.routes) routes.push_back(build_route(route, spec));
+  SendTargets::of(context_).plan(context_);
   for (const RouteSpec& route : added_routes_) {
     const std::string uri(route.from.text("uri"));
     const Endpoint* const source = context_.endpoint(uri, route.from.parameters, route.where);
@@ -84,7 +92,6 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
   plan_splits(context_);
   Places::of(context_).finish();
   keep_originals(routes, original_users_, context_);
-  InboxChecks::of(context_).report(context_);
   warn_of_scattered_lists(spec.routes, context_);
   Deliveries::of(context_).finish(context_);
   for (BuiltRoute& route : routes)
@@ -146,11 +153,14 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
                        .endpoint = source,
                        .component = source ? context_.registry().component_of(out.uri) : nullptr,
                        .is_inline = out.inline_consumer != nullptr,
-                       .only_rewrites = Deliveries::only_rewrite(spec.steps, context_.registry())});
+                       .only_rewrites = Deliveries::only_rewrite(spec.steps, context_.registry()),
+                       .only_shows = only_show(spec.steps, context_.registry())});
   if (source && !out.inline_consumer) {
     Result<std::unique_ptr<Consumer>> consumer = source->make_consumer();
     if (consumer) {
       out.consumer = std::move(*consumer);
+      node.keeps_messages = keeps_messages(node, *out.consumer);
+      if (node.keeps_messages) out.runner->set_keeps_messages();
       place_source(out, context_);
       const char* const limit = out.consumer->traits().in_flight_option;
       for (const auto& [name, value] :
@@ -246,7 +256,9 @@ RoutePolicy::DeadLetter Planner::build_dead_letter(const StepSpec& spec, const C
   const Location where = config.where("deadLetterUri");
   RoutePolicy::DeadLetter letter;
   const Places::Branch branch(context_, "deadLetterChannel");
+  const size_t first_call = RouteGraph::of(context_).next_call();
   letter.producer = context_.producer(uri, spec.parameters, where);
+  letter.effect = HandlerEffect({}, first_call, context_);
   if (letter.producer) {
     letter.uri = mask_secrets(context_.endpoint(uri, spec.parameters, where)->uri());
     letter.sent_to = camel_uri(letter.uri);
@@ -305,14 +317,14 @@ void Planner::build_clause(const StepSpec& spec, RoutePolicy& policy) {
   clause.on_when = config.expression("onWhen");
   clause.handled = config.expression("handled");
   clause.continued = config.expression("continued");
-  for (const OptionText* const one : {spec.find("handled"), spec.find("continued")})
-    clause.always_absorbs |= one && (one->text == "true" || one->expression.text == "true");
   clause.retry_while = config.expression("retryWhile");
   clause.use_original_message = config.flag("useOriginalMessage");
   clause.use_original_body = config.flag("useOriginalBody");
   clause.redelivery = redelivery_policy(config, policy.redelivery, problems);
   const Places::Branch branch(context_, branch_of(spec));
+  const size_t first_call = RouteGraph::of(context_).next_call();
   if (!spec.steps.empty()) clause.steps = build_pipeline(spec.steps);
+  clause.effect = HandlerEffect(spec.steps, first_call, context_);
   policy.clauses.push_back(std::move(clause));
 }
 

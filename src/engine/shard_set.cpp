@@ -162,8 +162,9 @@ void ShardSet::limit_intake(int64_t messages) {
   for (const auto& other : others_) other->routes.limit_intake(intake_);
 }
 
-async<RunProgress> ShardSet::progress() {
+async<RunProgress> ShardSet::progress(uint64_t question) {
   const auto sum = std::make_shared<RunProgress>();
+  sum->question = question;
   sum->has_taken_all = intake_ && *intake_ <= 0;
   std::vector<async<>> visits =
       visit_others([sum](EngineShard& shard) { return count_progress(shard, sum); });

@@ -28,7 +28,7 @@ class ShardSet {
   void ask_stop() const;  // rings `stop_asked` everywhere
   async<std::string> in_flight();
   void limit_intake(int64_t messages);  // before the start
-  async<RunProgress> progress();
+  async<RunProgress> progress(uint64_t question);
   RunProgress final_progress() const;  // after stop()
   async<> stop();
   bool abandoned() const;

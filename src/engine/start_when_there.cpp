@@ -11,7 +11,10 @@ async<Result<void>> start_when_there(EngineContext::Hook& hook, Alarm& stop, Log
     Result<void> done = co_await hook.work();
     if (done && attempt > 1) log.info("drom", hook.name + " is there");
     if (done || !done.error().retryable()) co_return done;
-    if (done.error().kind == ErrorKind::transient && --transient_left == 0) co_return done;
+    // A proxy without a server answers with a code of its own.
+    const bool is_known = done.error().reason != ErrorReason::unknown;
+    if (done.error().kind == ErrorKind::transient && is_known && --transient_left == 0)
+      co_return done;
     if (attempt == 1) log.warn("drom", "waiting for " + hook.name + ": " + done.error().message());
     const bool stopped = co_await stop.wait(kRetry.full(attempt));
     if (stopped)

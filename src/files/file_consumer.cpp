@@ -13,6 +13,7 @@
 #include "model/attachment.hpp"
 #include "model/body_text.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/key_renewal.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::file {
@@ -109,6 +110,7 @@ class FileConsumer final : public Consumer, public Redelivering, public KnowsDue
   Services s_;
   PollSchedule schedule_;
   SourceFailures failures_;
+  KeyRenewal renewal_{o_.repository, o_.uri, s_.clock, s_.log};
   FolderPtr directory_;
   FolderPtr move_outside_, failed_outside_, pre_outside_;
   std::deque<FileInfo> waiting_;  // found, not yet taken
@@ -247,7 +249,8 @@ async<> FileConsumer::queue(std::vector<FileInfo> files) {
 // True when the file is new to the repository; then its key belongs to `file`.
 async<Result<bool>> FileConsumer::claim_key(InFlight& file) {
   if (!o_.repository) co_return true;
-  file.key = joined(directory_->path(), file.origin.name);
+  const std::string path = joined(directory_->path(), file.origin.name);
+  file.key = path;
   if (o_.keyed_by_version)
     file.key += "-" + std::to_string(file.info.size) + "-" + std::to_string(file.info.modified_ms);
   if (o_.idempotent_key) {
@@ -259,7 +262,17 @@ async<Result<bool>> FileConsumer::claim_key(InFlight& file) {
   }
   file.identity.serial = ++deliveries_;
   Result<bool> added = co_await o_.repository->add(o_.uri, file.key, file.identity);
-  co_return added;
+  if (added) co_await renewal_.note(*added ? "" : file.key, waiting_.empty());
+  if (!added || !*added || !o_.keyed_by_version || o_.idempotent_key) co_return added;
+  // Releases before 0.6.0 have stored the path alone, which stands for the present version.
+  const Result<bool> known = co_await o_.repository->contains(o_.uri, path);
+  if (known && !*known) co_return true;
+  Result<void> adopted = known ? Result<void>() : known.error();
+  if (adopted) adopted = co_await o_.repository->confirm(o_.uri, file.key, file.identity);
+  if (adopted) adopted = co_await o_.repository->remove(o_.uri, path, file.identity);
+  if (adopted) co_return false;
+  co_await free_key(file);
+  co_return adopted.error();
 }
 
 async<> FileConsumer::free_key(InFlight& file) {

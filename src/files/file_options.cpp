@@ -117,12 +117,13 @@ Result<void> read_outcome(const Config& config, ConsumerOptions& out) {
                         " exclude each other");
   if (out.noop && config.given("preMove"))
     return config_error("noop and preMove exclude each other");
-  // Only a server has no default for `move`. Its files stay, and a name can be delivered again.
+  // Only a server has no default for `move`. Where files stay, a name can be delivered again.
   if (!out.server.empty() && !config.has("move") && !out.noop && !out.remove) {
     if (config.has("preMove"))
       return config_error("preMove needs move or delete", "for example move=done");
-    out.noop = out.keyed_by_version = true;
+    out.noop = true;
   }
+  out.keyed_by_version = out.noop;
   Result<Target> move = parse_target(config, "move");
   if (!move) return move.error();
   out.move = std::move(*move);
@@ -250,6 +251,7 @@ Result<ProducerOptions> producer_options(const Config& config, const Site& site)
   ProducerOptions out;
   read_common(config, site, out);
   out.exist = exist_of(config.text("fileExist"));
+  out.may_empty = config.given("fileExist") || config.flag("allowNullBody");
   out.temp_prefix = config.text("tempPrefix");
   out.temp_name = config.expression("tempFileName");
   out.keep_modified = config.flag("keepLastModified");

@@ -86,6 +86,7 @@ struct ProducerOptions : CommonOptions {
   std::optional<mode_t> mode;
   mode_t folder_mode = 0777;
   bool allow_null_body = false;
+  bool may_empty = false;    // an empty body replaces a file that has content
   std::string append_chars;  // in `charset`
   bool sync = true;
   bool transacted = true;

@@ -93,7 +93,10 @@ Result<std::unique_ptr<NewFile>> NewFile::begin(WriteJob wanted) {
   return out;
 }
 
-Result<void> NewFile::write(std::string_view bytes) { return output_->write(bytes); }
+Result<void> NewFile::write(std::string_view bytes) {
+  is_empty_ = is_empty_ && bytes.empty();
+  return output_->write(bytes);
+}
 
 Result<void> NewFile::rename() {
   const ProducerOptions& options = *job_.options;
@@ -127,6 +130,14 @@ Result<void> NewFile::settle() {
 
 Result<std::string> NewFile::finish() {
   if (!wanted()) return path_of(job_);
+  if (is_empty_ && !job_.options->may_empty && !job_.options->in_place) {
+    const Result<std::optional<FileInfo>> old = job_.directory->look(job_.name);
+    if (!old) return old.error();
+    if (*old && (*old)->size > 0)
+      return Error(ErrorKind::rejected,
+                   "the body is empty, and would erase the file '" + path_of(job_) + "'",
+                   "skip the write with a filter, or write fileExist=Override if you mean it");
+  }
   Result<void> done = settle();
   if (!done && done.error().type == "EEXIST") {
     if (job_.options->exist == FileExist::ignore) return path_of(job_);

@@ -41,6 +41,7 @@ class NewFile {
 
   WriteJob job_;
   std::unique_ptr<Output> output_;
+  bool is_empty_ = true;
 };
 
 // The absolute path of the file; also when an existing file was kept (fileExist=Ignore).

@@ -3,6 +3,13 @@
 namespace drom {
 namespace {
 
+constexpr std::chrono::seconds kConfirmLimit{60};
+
+bool has_failed(const RunProgress& progress) {
+  const RunProgress::Route sum = progress.sum();
+  return sum.failed + progress.failed_copies + sum.dead_letters > 0 || !sum.source_error.empty();
+}
+
 uint64_t unfinished(const RunProgress::Route& route) {
   return route.received - std::min(route.received, route.done + route.failed);
 }
@@ -35,22 +42,35 @@ bool RunEnd::review(const RunProgress& progress, SteadyTime now) {
   if (sum.done != before_.done || progress.awaits_source) active_at_ = now;
   const bool rests = progress.in_flight == 0 && sum.received == before_.received;
   before_ = sum;
-  if (progress.has_taken_all && rests)
-    reason_ = Reason::messages;
-  else if (limits_.idle.count() > 0 && rests && now - active_at_ >= limits_.idle)
-    reason_ = Reason::idle;
-  else if (limits_.duration.count() > 0 && now - start_ >= limits_.duration)
+  const bool is_idle = limits_.idle.count() > 0 && now - active_at_ >= limits_.idle;
+  if (!rests || !(progress.has_taken_all || is_idle)) {
+    asked_at_.reset();
+  } else if (is_answered(progress, now)) {
+    reason_ = progress.has_taken_all ? Reason::messages : Reason::idle;
+  }
+  if (reason_ == Reason::none && limits_.duration.count() > 0 && now - start_ >= limits_.duration)
     reason_ = Reason::duration;
-  if (reason_ == Reason::idle) left_ = progress.left;
   return reason_ != Reason::none;
 }
 
-// A limit of messages or time leaves the rest of the work for the next run on purpose.
+// A run that has failed anyway asks nobody.
+bool RunEnd::is_answered(const RunProgress& progress, SteadyTime now) {
+  if (!progress.has_taken_all) left_ = progress.left;
+  if (!left_.empty() || has_failed(progress)) return true;
+  if (!asked_at_) {
+    asked_at_ = now;
+    ++questions_;
+  }
+  if (progress.question != questions_) return false;
+  left_ = progress.undone;
+  if (left_.empty() && now - *asked_at_ >= kConfirmLimit) left_ = progress.unconfirmed;
+  return !left_.empty() || progress.unconfirmed.empty();
+}
+
+// A limit of messages or time leaves the rest of a backlog for the next run on purpose.
 bool RunEnd::has_succeeded(const RunProgress& progress) const {
-  const RunProgress::Route sum = progress.sum();
-  return reason_ != Reason::none && sum.failed + progress.failed_copies + sum.dead_letters == 0 &&
-         left_.empty() && sum.source_error.empty() &&
-         (reason_ != Reason::idle || unfinished(sum) == 0);
+  return reason_ != Reason::none && !has_failed(progress) && left_.empty() &&
+         (reason_ == Reason::duration || unfinished(progress.sum()) == 0);
 }
 
 std::string RunEnd::short_line(const RunProgress& progress, SteadyTime now) const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "drom/base/time.hpp"
@@ -23,7 +24,10 @@ struct RunProgress {
     std::string source_error;  // why its source cannot be read
   };
   std::map<std::string, Route> routes;
-  std::string left;  // why a source has work that it cannot deliver
+  std::string left;         // why a source has work that it cannot deliver
+  uint64_t question = 0;    // RunEnd::question(), which the next two answer
+  std::string unconfirmed;  // a source that has not confirmed yet that it is drained
+  std::string undone;       // one that has denied it
   uint64_t failed_copies = 0;
   size_t in_flight = 0;
   bool awaits_source = false;  // one has not been read yet, or has work that is not ready
@@ -40,16 +44,22 @@ class RunEnd {
 
   // Call it several times a second. True: the run ends.
   bool review(const RunProgress& progress, SteadyTime now);
+  // Not 0 while the sources have to confirm that they are drained. New work makes it a new number.
+  uint64_t question() const { return asked_at_ ? questions_ : 0; }
   // The next three take the progress after the stop, or so far.
   bool has_succeeded(const RunProgress& progress) const;
   std::string summary(const RunProgress& progress, SteadyTime now) const;
   std::string short_line(const RunProgress& progress, SteadyTime now) const;
 
  private:
+  bool is_answered(const RunProgress& progress, SteadyTime now);
+
   RunLimits limits_;
   SteadyTime start_, active_at_;
+  std::optional<SteadyTime> asked_at_;
+  uint64_t questions_ = 0;
   RunProgress::Route before_;
-  std::string left_;  // at the end of an idle run
+  std::string left_;  // unless the time was up
   Reason reason_ = Reason::none;
 };
 

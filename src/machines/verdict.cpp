@@ -69,8 +69,8 @@ Cause cause_of(const Error& error, const MessageState& message, const RetryRules
   const bool suspect = error.blame == Blame::suspect ||
                        (rules.suspects_thrown_kinds && error.type == to_string(error.kind));
   const Cause cause = target.cause_of(message.id, suspect);
-  // Without another message to compare with, an unknown error must not hold its source for ever.
-  const bool counts_lone = rules.counts_lone_suspect || error.reason == ErrorReason::unknown;
+  // A code that is in no table says even less against a lone message than a 500 does.
+  const bool counts_lone = rules.counts_lone_suspect && error.reason != ErrorReason::unknown;
   if (!suspect || !counts_lone) return cause;
   return target.several_began_to_fail() ? Cause::target : Cause::row;
 }
@@ -111,6 +111,12 @@ Verdict judge_at(const Error& error, const MessageState& message, const RetryRul
 }
 
 }  // namespace
+
+bool may_be_outage(const Error& error) {
+  return !error.thrown &&
+         (may_be_the_targets(error) || error.blame == Blame::nobody ||
+          error.kind == ErrorKind::not_connected || error.kind == ErrorKind::denied);
+}
 
 Verdict judge(const Error& error, const MessageState& message, const RetryRules& rules,
               TargetWatch& target, SteadyTime now, uint64_t random) {

@@ -60,6 +60,9 @@ struct Verdict {
   std::shared_ptr<Destination> awaits{};
 };
 
+// True if the failure can be the target's, so that it alone says nothing against the message.
+bool may_be_outage(const Error& error);
+
 // Judges one failure and records it in `target`, or in the error's destination if it has one.
 // `random` is any random number, for the jitter.
 Verdict judge(const Error& error, const MessageState& message, const RetryRules& rules,

@@ -49,6 +49,8 @@ void Exchange::reset_to(const Exchange& model) {
   delivery = model.delivery;
   kept = model.kept;
   redelivered = model.redelivered;
+  redeliverable = model.redeliverable;
+  relayed = model.relayed;
   error = nullptr;
   caught = model.caught ? std::make_unique<Error>(*model.caught) : nullptr;
   unit = model.unit;
@@ -80,7 +82,7 @@ Exchange Exchange::detached() const {
     if (one->lasting) attach_lasting(out, *one->type, one->value);
   out.depth = 0;
   out.delivery = 0;
-  out.kept = false;
+  out.kept = out.redeliverable = out.relayed = false;
   return out;
 }
 

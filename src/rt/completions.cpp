@@ -11,12 +11,12 @@ namespace drom {
 struct Completions::Ending {
   std::vector<Work> finals;
   std::vector<std::weak_ptr<Tie>> ties;
-  std::vector<AckHold::Undo> undos;
+  std::vector<AckHold::Sequel> sequels;
   Exchange outcome;
   size_t open = 0;  // ties
 
   static async<> run(std::shared_ptr<Ending> self) {
-    for (const AckHold::Undo& undo : self->undos) co_await undo();
+    for (const AckHold::Sequel& sequel : self->sequels) co_await sequel(!self->outcome.failed());
     for (const Work& work : self->finals) co_await work(self->outcome);
   }
 };
@@ -27,17 +27,19 @@ struct Completions::Tie final : HoldSource {
 
   void ended(uint64_t) override {
     const std::shared_ptr<Ending> own = std::exchange(ending, nullptr);
-    if (!own || (!hold.error() && --own->open > 0)) return;
+    if (!own) return;
+    leave(*own);
+    if (!hold.error() && --own->open > 0) return;
     if (hold.error()) {
       own->outcome.fail(*hold.error());
       for (const std::weak_ptr<Tie>& weak : own->ties)
-        if (const std::shared_ptr<Tie> tie = weak.lock()) tie->give_up(*own);
+        if (const std::shared_ptr<Tie> tie = weak.lock()) tie->leave(*own);
     }
     tasks.spawn("completions", Ending::run(own));
   }
-  void give_up(Ending& failed) {
+  void leave(Ending& own) {
     ending = nullptr;
-    std::ranges::move(hold.take_undos(), std::back_inserter(failed.undos));
+    std::ranges::move(hold.take_sequels(), std::back_inserter(own.sequels));
   }
   void moved(int) override {}
   void keep_order() override {}
@@ -107,8 +109,10 @@ async<> Completions::run_finals(Exchange& exchange) {
   }
   if (error) ending->outcome.fail(*error);
   for (const std::shared_ptr<Tie>& one : ties) {
-    if (error) one->give_up(*ending);
-    if (error || !one->hold.claimed()) continue;
+    if (error || !one->hold.claimed()) {
+      one->leave(*ending);
+      continue;
+    }
     one->ending = ending;
     ending->ties.push_back(one);
     ++ending->open;

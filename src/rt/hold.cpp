@@ -1,4 +1,5 @@
 #include "rt/hold.hpp"
+#include "rt/completions.hpp"
 
 #include <algorithm>
 
@@ -56,9 +57,11 @@ void AckHold::on_failure(std::function<void()> callback) {
   on_failure_ = std::move(callback);
 }
 
-void AckHold::on_return(Undo undo) {
-  if (has_members()) return members_.front()->on_return(std::move(undo));
-  undos_.push_back(std::move(undo));
+bool AckHold::on_settle(Sequel sequel) {
+  if (has_members()) return members_.front()->on_settle(std::move(sequel));
+  if (settled_ || !source_) return false;
+  sequels_.push_back(std::move(sequel));
+  return true;
 }
 
 bool AckHold::stale() const { return error_ || std::ranges::any_of(members_, &AckHold::stale); }
@@ -70,6 +73,35 @@ bool AckHold::returnable() const {
 bool AckHold::from(const HoldSource* source) const {
   return !source || source == source_ ||
          std::ranges::any_of(members_, [&](const auto& member) { return member->from(source); });
+}
+
+std::optional<GroupClaim> GroupClaim::of_copy(const Exchange& exchange) {
+  const std::shared_ptr<AckHold> own = attached<AckHold>(exchange);
+  const bool is_held = own && own->claimed();
+  std::optional<GroupClaim> out;
+  if (!Completions::holds(exchange).empty()) {
+    out.emplace();
+    if (is_held) out->hold->add(own);
+    for (const std::shared_ptr<AckHold>& taken : Completions::holds(exchange))
+      out->hold->add(taken);
+  } else if (is_held) {
+    // Without a further level, since a route can send to its own queue any number of times.
+    own->claim();
+    out = GroupClaim{own};
+  }
+  if (out) out->set_moving();
+  return out;
+}
+
+void GroupClaim::add(const Exchange& exchange) const {
+  hold->add(attached<AckHold>(exchange));
+  for (const std::shared_ptr<AckHold>& taken : Completions::holds(exchange)) hold->add(taken);
+}
+
+void GroupClaim::end(const std::shared_ptr<const Error>& error) const {
+  if (error) hold->fail(error);
+  if (moving) hold->move(-1);
+  hold->release();
 }
 
 std::shared_ptr<const Error> returned_error() {

@@ -71,6 +71,9 @@ class KnowsDueWork {
  public:
   virtual ~KnowsDueWork() = default;
   virtual DueWork due_work() const = 0;  // also while it is closed
+  // Asks the server whether work is left, because silence does not show that. A retryable error means
+  // that it is not known yet; another one names the work that cannot be done now. Only while open.
+  virtual async<Result<void>> confirm_drained() { co_return Result<void>(); }
 };
 
 // A Producer whose target answers. The standard policy applies to these.

@@ -16,11 +16,6 @@ struct Mark {
   Delivering what;
 };
 
-bool reads_store(const RouteGraph::Route& route) {
-  return (route.component && !route.component->message_id_headers.empty()) ||
-         (route.endpoint && route.endpoint->traits().stored);
-}
-
 // Over all ways by which a message gets to a place.
 struct Ways {
   bool stored = false;  // some come from a store
@@ -107,6 +102,11 @@ class WayFinder {
 
 }  // namespace
 
+bool reads_store(const RouteGraph::Route& route) {
+  return (route.component && !route.component->message_id_headers.empty()) ||
+         (route.endpoint && route.endpoint->traits().stored);
+}
+
 void mark_delivery(Exchange& exchange, const Scope& scope, Delivering what) {
   if (attached<Mark>(exchange)) detach<Mark>(exchange);
   attach(exchange,
@@ -151,6 +151,13 @@ std::shared_ptr<const Delivering> Deliveries::add_send(BuildContext& context, Wr
   return result;
 }
 
+std::shared_ptr<const Delivering> Deliveries::add_block(BuildContext& context) {
+  const RouteGraph::Route& route = RouteGraph::current(context);
+  auto result = std::make_shared<Delivering>();
+  of(context).blocks_.push_back({{&route, route.position}, {}, result});
+  return result;
+}
+
 std::shared_ptr<const SendWay> Deliveries::add_way(BuildContext& context, SendWay own) {
   const RouteGraph::Route& route = RouteGraph::current(context);
   own.written_server = own.written_server || !own.chooses_server;
@@ -176,6 +183,10 @@ void Deliveries::finish(BuildContext& context) {
     way->chooses_url = way->chooses_url || way->chooses_server;
     way->repeats_nothing = !ways.spent;
     chooses_ = chooses_ || way->chooses_url;
+  }
+  for (const Send& block : blocks_) {
+    const Ways ways = finder.to(*block.place.route, block.place.position);
+    block.result->ends_message = !ways.in_saga && ways.last;
   }
   for (const Send& send : sends_) {
     if (!send.written.asks) continue;

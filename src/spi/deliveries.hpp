@@ -30,6 +30,9 @@ struct SendWay {
 void mark_delivery(Exchange& exchange, const Scope& scope, Delivering what = {true, true});
 Delivering delivery_of(const Exchange& exchange, const Scope& scope);
 
+// True if the source of the route reads what a broker, a folder or a table has stored.
+bool reads_store(const RouteGraph::Route& route);
+
 class Deliveries {
  public:
   // Replaces the position of the step that is being built while it lives.
@@ -60,6 +63,8 @@ class Deliveries {
   size_t sends() const { return sends_.size(); }
   // finish() fills the result.
   static std::shared_ptr<const Delivering> add_send(BuildContext& context, Written written);
+  // The same for the current step as a whole, which is no send itself.
+  static std::shared_ptr<const Delivering> add_block(BuildContext& context);
   // The same for the way to the current step. `own` is what the step itself chooses.
   static std::shared_ptr<const SendWay> add_way(BuildContext& context, SendWay own = {});
   // The same for a step at which messages wait by their keys, before it has any effect.
@@ -84,7 +89,7 @@ class Deliveries {
     Written written;
     std::shared_ptr<Delivering> result;
   };
-  std::vector<Send> sends_;
+  std::vector<Send> sends_, blocks_;
   std::vector<std::pair<Place, std::shared_ptr<SendWay>>> ways_;
   std::set<uint64_t> lookups_;  // by step key
   bool chooses_ = false;

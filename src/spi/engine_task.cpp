@@ -24,7 +24,12 @@ struct EngineTask {
 
 void run_with_engine(const std::string& title, PeriodicTask::Options options, milliseconds limit,
                      BuildContext& context) {
-  if (!Placement::of(context).seat().home()) return;
+  if (Placement::of(context).seat().home())
+    run_on_each_shard(title, std::move(options), limit, context);
+}
+
+void run_on_each_shard(const std::string& title, PeriodicTask::Options options, milliseconds limit,
+                       BuildContext& context) {
   const Shard shard = context.shard();
   const auto work =
       std::make_shared<EngineTask>(PeriodicTask(shard.clock, shard.log, std::move(options)),

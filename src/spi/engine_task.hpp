@@ -10,5 +10,7 @@ namespace drom {
 // round has `limit` to end.
 void run_with_engine(const std::string& title, PeriodicTask::Options options, milliseconds limit,
                      BuildContext& context);
+void run_on_each_shard(const std::string& title, PeriodicTask::Options options, milliseconds limit,
+                       BuildContext& context);
 
 }  // namespace drom

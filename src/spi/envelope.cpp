@@ -156,6 +156,14 @@ Result<void> check(const Exchange& exchange, const Target& target, const EvalSco
   const Parts lost = received_parts(exchange, ~target.holds);
   if (!lost) return {};
   const int first = std::countr_zero(lost);
+  // Without its key a record loses its order, and without that mark it deletes nothing.
+  if (lost & (kKey | kTombstone))
+    return guessed(
+        scope, {Guess::dropped_property, "key-or-tombstone", Certainty::certain},
+        "a record would be passed on without " +
+            std::string(
+                kPartNames[std::countr_zero(static_cast<unsigned>(lost & (kKey | kTombstone)))]),
+        "this target cannot hold it, so carry it in a header or in the body, and write keepEnvelope=false");
   return guessed(scope, Guess::dropped_property,
                  "a record is passed on without " + std::string(kPartNames[first]),
                  "this target cannot hold it, so carry it in a header or in the body");

@@ -68,7 +68,9 @@ void RouteGraph::add_call(BuildContext& context, Call call) {
   if (context.route_id().empty()) return;
   call.caller = &route;
   call.position = route.position;
+  call.step = route.step;
   call.in_unit = context.in_unit();
+  call.stores_keys = route.upstream.stores_keys;
   graph.calls_.push_back(std::move(call));
   route.calls.end = graph.next_call();
 }
@@ -156,11 +158,12 @@ std::span<const size_t> RouteGraph::calls_to(std::string_view source) const {
 }
 
 std::map<std::string, Upstream> RouteGraph::reach(const std::string& route, bool computed) const {
-  return reach(route, computed, inline_);
+  return reach(route, computed, inline_, true);
 }
 
 std::map<std::string, Upstream> RouteGraph::reach(const std::string& route, bool computed,
-                                                  std::span<const Route* const> candidates) const {
+                                                  std::span<const Route* const> candidates,
+                                                  bool taps) const {
   std::map<std::string, Upstream> out = {{route, {}}};
   if (!routes_.contains(route)) return out;
   std::vector<std::string> open = {route};
@@ -169,15 +172,17 @@ std::map<std::string, Upstream> RouteGraph::reach(const std::string& route, bool
     const Route& caller = routes_.at(open.back());
     const Upstream upstream = out[open.back()] | caller.upstream;
     open.pop_back();
-    std::set<std::string_view> ids;
+    std::map<std::string_view, bool> ids;  // with Call::stores_keys
     for (size_t i = caller.calls.begin; i < caller.calls.end; ++i)
       for (const Route* const called : consumers(calls_[i].source))
-        if (called->is_inline && calls_[i].is_fixed()) ids.insert(called->id);
+        if (called->is_inline && calls_[i].is_fixed() && (taps || !calls_[i].tapped))
+          ids[called->id] |= calls_[i].stores_keys;
     if (caller.computes_targets && !std::exchange(guessed, true))
       for (const Route* const called : candidates)
-        if (computed || !named_.contains(called->source)) ids.insert(called->id);
-    for (const std::string_view id : ids)
-      if (out.emplace(id, upstream).second) open.emplace_back(id);
+        if (computed || !named_.contains(called->source)) ids[called->id];
+    for (const auto& [id, stores_keys] : ids)
+      if (out.emplace(id, upstream | Upstream{.stores_keys = stores_keys}).second)
+        open.emplace_back(id);
   }
   return out;
 }

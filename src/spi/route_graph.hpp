@@ -53,7 +53,12 @@ class RouteGraph {
     std::string source = {}, uri = {};         // of the endpoint
     bool is_inline = false;                    // it runs inside its caller, without a queue
     bool only_rewrites = false;                // no step has an effect outside the exchange
+    bool only_shows = false;      // the same but for sends to a log, and no step ends the message
+    bool keeps_messages = false;  // its source has each message until the route acknowledges it
     bool computes_targets = false;
+    bool relays_sends = false;  // it makes the sends that transactions have stored
+    // The data sources that it writes in its own transactions, or in those of its callers.
+    std::set<std::string> writes = {};
     Range calls = {};
     size_t body = 0;  // its first call after those of error handlers and interceptors
     Upstream upstream = {};
@@ -78,10 +83,14 @@ class RouteGraph {
     bool joins = false;         // a called route runs in the transaction of the step
     std::string deferred = {};  // the URI of a send that waits for the commit
     size_t uncertain_end = 0;   // the end of the innermost CallSites::Uncertain around it; 0: none
+    bool captured = false;      // a transaction stores it, and a relay makes it
+    bool tapped = false;        // nothing waits for it
     // Set by add_call().
     const Route* caller = nullptr;
     StepPosition position = {};
+    std::string step = {};
     bool in_unit = false;
+    bool stores_keys = false;  // as in Upstream
 
     // True if it makes its target a route that a step names.
     bool is_fixed() const { return kind == Kind::written || kind == Kind::fallback; }
@@ -117,9 +126,9 @@ class RouteGraph {
   // The route and those that it calls inline, each with the facts of its callers. A computed call
   // reaches the routes that no step names, and with `computed` all.
   std::map<std::string, Upstream> reach(const std::string& route, bool computed) const;
-  // The same, but a computed call can reach only `candidates`.
+  // The same, but a computed call can reach only `candidates`. Without `taps`, no copy counts.
   std::map<std::string, Upstream> reach(const std::string& route, bool computed,
-                                        std::span<const Route* const> candidates) const;
+                                        std::span<const Route* const> candidates, bool taps) const;
   // Names a route by where its messages come from, for stored state that must keep its owner when
   // routes are reordered or move to another host. The best name is first. A called route has one
   // for each source that leads to it, so a further caller leaves the earlier names in the list.

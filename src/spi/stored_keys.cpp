@@ -6,6 +6,11 @@ async<Result<std::optional<bool>>> StoredKeys::has_keys(std::string /*consumer*/
   co_return std::optional<bool>();
 }
 
+async<Result<std::optional<milliseconds>>> StoredKeys::renew(std::string /*consumer*/,
+                                                             Names /*keys*/, bool /*are_last*/) {
+  co_return std::optional<milliseconds>();
+}
+
 async<Result<StoredKeys::Names>> StoredKeys::aliases() { co_return Names(); }
 
 async<Result<void>> StoredKeys::add_alias(std::string /*alias*/) { co_return Result<void>(); }

@@ -17,8 +17,14 @@ class StoredKeys {
   virtual ~StoredKeys() = default;
   // False if the keys end with the process, or if all consumers share them.
   virtual bool depends_on_names() const { return true; }
-  // True if deferred sends commit together with the keys.
-  virtual bool captures_sends() const { return false; }
+  // The same keys for use outside of a transaction: add() reserves a key until confirm() stores it,
+  // so that a crash frees it.
+  virtual IdempotentRepository& leasing(IdempotentRepository& self) { return self; }
+  // At load time: for a while, no key expires before a consumer has renewed the last of its own.
+  virtual void await_renewal() {}
+  // Keeps those of the keys that it has from expiring. Returns after how long they need that again.
+  virtual async<Result<std::optional<milliseconds>>> renew(std::string consumer, Names keys,
+                                                           bool are_last);
   // nullopt if it is too costly to tell.
   virtual async<Result<std::optional<bool>>> has_keys(std::string consumer);
   // Texts that stay at least as long as the keys that were stored before them.

@@ -18,6 +18,7 @@ struct EndpointTraits {
   std::string stable_name = {};
   bool has_subscriber = true;  // false: other services can have a source of the same stable name
   bool stored = false;         // it reads a table; sources with message_id_headers count too
+  bool only_looks = false;     // the source leaves no mark, and reads the same again
   bool only_clock = false;     // the source reads nothing but the clock, so a test can run it
   std::optional<DeliverySemantics> semantics = {};
 };
@@ -39,6 +40,8 @@ struct SendTraits {
   bool one_by_one = false;      // outside a transaction, it runs the exchanges of a batch in turn
   bool guarded = false;         // a resilience policy can repeat or replace the send
   bool only_rewrites = false;   // it changes or checks the message, and has no other effect
+  bool only_shows = false;      // it writes the message for a person to read, and keeps nothing
+  bool holds_source = false;    // it queues a copy in memory, for which the source must wait
   milliseconds written_timeout{0};  // of a bean that it uses; so long a send is no stall
   // It pipelines, and keeps the order even of exchanges of one key that overlap. Where it cannot, it
   // fails the earlier one or attaches RetriedSend.

@@ -42,9 +42,10 @@ std::vector<OptionSpec> common_bean_options() {
            "SQL statements, separated by semicolons, that run in one transaction at every start.",
        .example = "CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, item TEXT NOT NULL)"},
       {.name = "outbox",
-       .doc = "Name of an outbox that keeps the sends of transactions on this data source: they "
-              "commit with the transaction, and a built-in relay sends them. Without it they run "
-              "after the commit, and a crash in between loses them.",
+       .doc = "Name of the outbox that stores the sends of transactions on this data source: they "
+              "commit with the transaction, and a built-in relay makes them. By default it is the "
+              "bean's name with `_sends`. With `none` they follow the commit, and a crash or an "
+              "outage can lose them.",
        .example = "sends"},
   };
 }
@@ -400,13 +401,7 @@ void bind_database(const std::string& name, std::shared_ptr<Database> database,
     return database->open();
   });
   context.on_stop("data source '" + name + "'", [database] { return database->close(); });
-  if (!config.has("outbox")) return;
-  if (const auto* keeper = context.registry().find<SendKeeper>(SendKeeper::kName))
-    keeper->keep(name, config.text("outbox"), config.where("outbox"), *database, context);
-  else
-    context.diagnostics().error("E0409", config.where("outbox"),
-                                "this program has no outbox connector",
-                                "leave the option out, or call register_builtin()");
+  keep_sends(name, *database, config, context);
 }
 
 BeanInfo sqlite_bean() { return {"drom.sqlite", sqlite_spec, make_sqlite_bean, {}}; }

@@ -16,4 +16,8 @@ struct SendKeeper {
                Database& database, BuildContext& context) = nullptr;
 };
 
+// Applies that option to the data source `name`.
+void keep_sends(const std::string& name, Database& database, const Config& config,
+                BuildContext& context);
+
 }  // namespace drom::sql

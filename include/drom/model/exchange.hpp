@@ -169,6 +169,9 @@ class Exchange {
   const std::string* from_route = nullptr;  // the id of the first route; owned by the plan
   // The source cannot rule out that another process, or an earlier one, has run this message.
   bool redelivered = false;
+  // Its source has it until the work is done, and delivers it again after a failure or a crash.
+  bool redeliverable = false;
+  bool relayed = false;  // that source also waits out an outage, and keeps dead messages itself
 
  private:
   friend class ParsedBody;

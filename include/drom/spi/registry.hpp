@@ -146,6 +146,7 @@ struct StepTraits {
   bool never_waits = false;  // but for its children or its target. It goes without saying if pure
   bool keeps_body = false;   // it passes the body on, and reads it only in its options and children
   bool only_shows = false;   // it shows the message to a person, and so needs no reply of a send
+  bool ends_message = false;  // no later step of its route runs
 };
 
 struct StepInfo {

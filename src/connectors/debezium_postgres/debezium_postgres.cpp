@@ -183,8 +183,7 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 void register_debezium_postgres_connector(Registry& registry) {
   add_usage_rules(
       registry, capture::kScheme,
-      {.relays = true,
-       .row_order = {
+      {.row_order = {
            {"ordering", "messageKeyColumns", "maxInFlight=1", "format=outbox"},
            "changes of different rows can overtake each other, so a foreign key or a unique index of the tables that this route writes can refuse one",
            "write ordering=commit, or ordering=key if the rows do not depend on each other"}});

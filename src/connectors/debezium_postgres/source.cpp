@@ -153,6 +153,22 @@ class CaptureSource final : public outbox::LogSource {
   const Error* trouble() const override { return trouble_ ? &*trouble_ : reader_.failure(); }
   void describe(outbox::OutboxStats& stats) const override { stats.streaming = stream_ != nullptr; }
 
+  // A busy server never rests, so only the changes before the first question count.
+  async<Result<void>> confirm_drained() override {
+    if (options_.streams && !log_end_) {
+      const Result<sql::Lsn> end = co_await outbox::read_log_end(database_);
+      if (!end) co_return Error(ErrorKind::transient, end.error().what);
+      log_end_ = *end;
+    }
+    if (generation_ == 0) co_return Error(ErrorKind::transient, "another process has the slot");
+    if (!has_surveyed_ || loader_->pending() > 0)
+      co_return Error(ErrorKind::transient, "a load has not ended");
+    if (!queue_.empty() || (options_.streams && (!stream_ || changes_->has_events() ||
+                                                 changes_->place().lsn < *log_end_)))
+      co_return Error(ErrorKind::transient, "the slot is behind the log");
+    co_return Result<void>();
+  }
+
   async<logs::Rows> next(int64_t token, size_t max) override {
     logs::Rows out;
     if (token == 0 && generation_ != 0) begin(0);
@@ -212,6 +228,7 @@ class CaptureSource final : public outbox::LogSource {
     passed_.clear();
     unsettled_bytes_ = 0;
     failures_ = {};
+    has_surveyed_ = false;
     reader_.begin(shard_.clock.steady());
     loader_.emplace(shard_, database_, options_);
     if (stored_) loader_->known().resume(stored_->s2);
@@ -279,8 +296,8 @@ class CaptureSource final : public outbox::LogSource {
       out.end = pass({.place = changes_->place(), .time = time_.now()});
       place_at_ = shard_.clock.steady() + kWait;
     }
-    done = co_await outbox::open_stream(database_, reader_, options_.slot, options_.publication,
-                                        sql::WalContent::changes, stream_);
+    done = co_await outbox::open_stream(database_, shard_.clock, reader_, options_.slot,
+                                        options_.publication, sql::WalContent::changes, stream_);
     if (!done) co_return done;
     changes_->restart();
     shard_.log.info(options_.uri, "reads replication slot " + options_.slot + " from " +
@@ -318,6 +335,7 @@ class CaptureSource final : public outbox::LogSource {
     if (options_.streams) slot_ = *slot;
     if (!slot_ || slot_->active_pid == 0) reader_.sender_ended();
     survey_at_ = shard_.clock.steady() + options_.survey_every;
+    has_surveyed_ = true;
     co_return Result<void>();
   }
 
@@ -473,6 +491,8 @@ class CaptureSource final : public outbox::LogSource {
   size_t unsettled_bytes_ = 0;
   std::string truncated_;  // the table whose truncate is with the relay
   Survey survey_;
+  bool has_surveyed_ = false;        // so the loader knows its tables
+  std::optional<sql::Lsn> log_end_;  // when it was first asked whether it is drained
   std::optional<outbox::SlotState> slot_;
   SteadyTime survey_at_{}, place_at_{};
   std::set<std::string> said_;

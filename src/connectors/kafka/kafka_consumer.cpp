@@ -57,6 +57,7 @@ class KafkaConsumer final : public Consumer,
     return {.failing_since = retries_.failing_since(s_.clock.steady()),
             .pending = !subscription_.has_joined()};
   }
+  async<Result<void>> confirm_drained() override { return subscription_.confirm_drained(); }
   ConsumerTraits traits() const override {
     const Options options = sized();
     ConsumerTraits traits{.keyed = true, .reports_reads = true};

@@ -112,7 +112,9 @@ async<Result<void>> Subscription::place_by_time(rd_kafka_topic_partition_list_t*
 
 bool Subscription::needs_group_start(const rd_kafka_topic_partition_t& one) const {
   if (one.offset >= 0) return false;
-  return options_.seek.kind == SeekTo::Kind::committed ? !options_.resets_to_start : is_added(one);
+  return options_.seek.kind == SeekTo::Kind::committed
+             ? !options_.resets_to_start || options_.keeps_start
+             : is_added(one);
 }
 
 bool Subscription::is_added(const rd_kafka_topic_partition_t& one) const {
@@ -147,11 +149,49 @@ async<Result<void>> Subscription::place_added(rd_kafka_topic_partition_list_t* l
     if (one.err) continue;  // an open transaction has an offset, and librdkafka waits for it
     if (options_.seek.kind == SeekTo::Kind::committed)
       known_[id_of(one.topic, one.partition)].start = one.offset;
+    if (one.offset < 0 && options_.keeps_start && !is_added(one))
+      tasks_.spawn(options_.uri, tell_history(one.topic, one.partition));
     if (one.offset >= 0 || !is_added(one)) continue;
     rd_kafka_topic_partition_list_find(list, one.topic, one.partition)->offset =
         RD_KAFKA_OFFSET_BEGINNING;
     s_.log.info(options_.uri, std::string(one.topic) + " " + std::to_string(one.partition) +
                                   " is new, and is read from its beginning");
+  }
+  co_return Result<void>();
+}
+
+async<Result<std::pair<int64_t, int64_t>>> Subscription::ask_ends(std::string topic,
+                                                                  int32_t number) {
+  constexpr int kAskMs = 2000;
+  std::pair<int64_t, int64_t> ends;
+  Lane lane(s_.io, "kafka-ends");
+  auto look = [handle = client_->get(), &topic, number, &ends] {
+    return rd_kafka_query_watermark_offsets(handle, topic.c_str(), number, &ends.first,
+                                            &ends.second, kAskMs);
+  };
+  const rd_kafka_resp_err_t error = co_await lane.call(look);
+  if (error)
+    co_return Error(ErrorKind::transient,
+                    "the end of " + topic + " is not known: " + rd_kafka_err2str(error));
+  co_return ends;
+}
+
+async<> Subscription::tell_history(std::string topic, int32_t number) {
+  const Result<std::pair<int64_t, int64_t>> ends = co_await ask_ends(topic, number);
+  if (ends && ends->second > ends->first)
+    s_.log.info(options_.uri, "the group is new to " + topic + " " + std::to_string(number) +
+                                  ", and reads the " + std::to_string(ends->second - ends->first) +
+                                  " records that it has");
+}
+
+async<Result<void>> Subscription::confirm_drained() {
+  for (Partition id = 0; client_ && id < known_.size(); ++id) {
+    if (!window_.assigned(id)) continue;
+    const Result<std::pair<int64_t, int64_t>> ends =
+        co_await ask_ends(known_[id].topic, known_[id].number);
+    if (!ends) co_return ends.error();
+    if (ends->second > std::max(ends->first, window_.done_prefix(id).value_or(0)))
+      co_return Error(ErrorKind::transient, known_[id].topic + " has further records");
   }
   co_return Result<void>();
 }

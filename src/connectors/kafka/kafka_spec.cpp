@@ -90,7 +90,7 @@ std::vector<OptionSpec> shared_consumer_options() {
           "autoOffsetReset",
           "Where a group begins in a partition that it has no committed offset for; none and error "
           "fail there.",
-          "latest", {"latest", "earliest", "none", "error"}),
+          "earliest", {"latest", "earliest", "none", "error"}),
       text("groupInstanceId",
            "Makes this member static: it keeps its partitions over a restart within the session "
            "timeout. Unique within the group."),

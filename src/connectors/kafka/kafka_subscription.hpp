@@ -70,6 +70,7 @@ class Subscription {
 
   // The number of unfinished records per assigned partition.
   std::vector<SourceLag> lags() const;
+  async<Result<void>> confirm_drained();           // as in KnowsDueWork
   bool has_joined() const { return has_joined_; }  // and has begun to fetch what it was given
   const std::string& uri() const { return options_.uri; }
 
@@ -114,6 +115,9 @@ class Subscription {
   bool needs_group_start(const rd_kafka_topic_partition_t& one) const;
   bool is_added(const rd_kafka_topic_partition_t& one) const;
   async<Result<void>> place_added(rd_kafka_topic_partition_list_t* list);
+  // The first offset of a partition, and the one after its last record.
+  async<Result<std::pair<int64_t, int64_t>>> ask_ends(std::string topic, int32_t number);
+  async<> tell_history(std::string topic, int32_t number);
   void take_over(rd_kafka_topic_partition_list_t* list);
   async<> look_up_and_take_over(PartitionList list);
   void leave(Partition partition);

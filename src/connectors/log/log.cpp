@@ -6,6 +6,7 @@
 #include "spi/endpoint_support.hpp"
 #include "spi/placement.hpp"
 #include "spi/trace_context.hpp"
+#include "spi/traits.hpp"
 
 namespace drom {
 namespace {
@@ -24,6 +25,7 @@ class LogProducer final : public Producer {
     if (options_.throughput) throughput_.emplace(*options_.throughput);
   }
 
+  SendTraits traits() const override { return {.only_shows = true}; }
   async<> run(Batch& batch, Scope& scope) override {
     if (throughput_) {
       const SteadyTime now = scope.clock.steady();

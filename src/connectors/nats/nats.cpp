@@ -1,6 +1,7 @@
 #include "connectors/nats/jetstream.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/checkup.hpp"
+#include "spi/load/usage_rules.hpp"
 #include "spi/span_names.hpp"
 #include "spi/traits.hpp"
 
@@ -120,6 +121,11 @@ void register_nats_connector(Registry& registry) {
     return Pipelining{.ordered_paths = true, .ordered_options = true};
   };
   info.message_id_headers = {"nats.id"};
+  add_usage_rules(
+      registry, "nats",
+      {.keeping_options = {"jetstreamEnabled"},
+       .keeping_cure =
+           "write jetstreamEnabled=true, so that a stream keeps it; jetstreamEnabled=false accepts the loss"});
   info.stubbed_by_star = true;
   info.attempts = {"nats.deliveryCounter", 1};
   registry.add(std::move(info));

@@ -4,6 +4,7 @@
 #include "durable/stored_message.hpp"
 #include "model/header_nature.hpp"
 #include "spi/attachments/tenant.hpp"
+#include "spi/load/send_targets.hpp"
 
 namespace drom {
 namespace {
@@ -46,7 +47,8 @@ bool needs_exact_form(const Headers::Entry& entry) {
 Properties named_in(std::string_view options, const Properties& all) {
   Properties out;
   for (const auto& [name, value] : all)
-    if (options.contains(name)) out.append(name, value);
+    if (options.starts_with(SendTargets::kReadsAll) || options.contains(name))
+      out.append(name, value);
   return out;
 }
 

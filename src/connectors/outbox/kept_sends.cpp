@@ -105,10 +105,10 @@ class SendCaptured final : public AsyncProcessor {
     const std::string target = name ? name->to_text() : std::string();
     Producer* const producer = targets_.find(target);
     if (!producer) {
-      exchange.fail(
-          Error(ErrorKind::rejected, "no route sends to '" + target + "' inside a transaction",
-                "sendCaptured takes what a data source with the option outbox has stored; when the "
-                "endpoint was renamed, put it back until its rows are sent, or discard them"));
+      exchange.fail(Error(
+          ErrorKind::rejected, "no route sends to '" + target + "' inside a transaction",
+          "if the endpoint was renamed, put it back until its rows are sent; if another service "
+          "has stored the send, give each service's data source an `outbox` of its own"));
       co_return;
     }
     exchange.message.headers.erase(kTypeHeader);  // ours, not the receiver's
@@ -121,7 +121,9 @@ class SendCaptured final : public AsyncProcessor {
     begin_calls(exchange, scope.env);
     watch_headers(exchange);
     mark_delivery(exchange, scope);
+    const bool is_keyless = exchange.key == target;
     co_await run_one(here(*producer), exchange, scope);
+    if (is_keyless && exchange.failed()) exchange.properties.set(outbox::kHoldsNoKey, true);
   }
 
   // The spans belong to this step, and not to the first one that names the target.
@@ -157,6 +159,7 @@ ConfigSpec send_captured_spec() {
 }
 
 Step make_send_captured(const StepSpec&, const Config&, BuildContext& context) {
+  RouteGraph::current(context).relays_sends = true;
   return Step(std::make_unique<SendCaptured>(
       SendTargets::of(context), Places::of(context).computed_send(),
       Deliveries::add_way(context, {.chooses_server = true, .written_server = true})));

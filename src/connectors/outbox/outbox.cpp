@@ -3,6 +3,7 @@
 // per key, until the route has accepted it.
 #include "connectors/outbox/kept_sends.hpp"
 #include "connectors/outbox/options.hpp"
+#include "connectors/outbox/relay_route.hpp"
 #include "drom/spi/registry.hpp"
 #include "outbox/operate/stores.hpp"
 #include "outbox/relay/distributor.hpp"
@@ -79,6 +80,8 @@ class OutboxEndpoint final : public Endpoint, public Examined, public EndpointSp
   }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     outbox::watch_relay_tables(context_, services_, options_);
+    outbox::ask_route(RouteGraph::of(context_), std::string(context_.route_id()),
+                      services_.database, options_);
     if (tenants_) {
       place_relay();
       TenantSources& sources = TenantSources::of(context_);
@@ -194,6 +197,7 @@ RelayPolicy relay_policy(const Config& config) {
   policy.retry.maximum = config.duration("maxDelay");
   policy.ordering = ordering(config.text("ordering"));
   policy.on_exhausted = failure_policy(config.text("failurePolicy"));
+  policy.parks_all = config.given("failurePolicy");
   policy.lease = config.duration("lease");
   policy.poll_max = config.duration("maxPollDelay");
   policy.poll_min = std::min(policy.poll_min, policy.poll_max);
@@ -324,6 +328,9 @@ Result<OutboxOptions> read_options(const Config& config) {
                                    options.policy.ordering == Ordering::total))
     return Error(ErrorKind::config, "fairBy needs our own table, mode=claim and no total order",
                  "remove fairBy");
+  if (!config.given("changedRows")) options.route_writes = [](const std::string&) { return true; };
+  if (!config.given("idColumn") && !config.given("table.field.event.id"))
+    options.needs_unique_ids = [] { return true; };
   if (config.text("changedRows") == "same") options.changed_row = ChangedRow::same;
   if (config.text("changedRows") == "new") options.changed_row = ChangedRow::other;
   if (config.given("jsonPayload")) options.json_as_text = config.text("jsonPayload") == "text";
@@ -391,14 +398,13 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
 void register_outbox_connector(Registry& registry) {
   add_usage_rules(
       registry, "outbox",
-      {.conflicts =
-           {{"maxSlotLag", "tableless=true",
-             "maxSlotLag drops the slot, and with it the tableless events that are not sent yet",
-             "remove maxSlotLag, or write the events as rows"},
-            {"tableless", "tableless=false",
-             "another step writes rows to this outbox, which can overtake the tableless events of their key",
-             "set tableless on all its steps, or on none"}},
-       .relays = true});
+      {.conflicts = {
+           {"maxSlotLag", "tableless=true",
+            "maxSlotLag drops the slot, and with it the tableless events that are not sent yet",
+            "remove maxSlotLag, or write the events as rows"},
+           {"tableless", "tableless=false",
+            "another step writes rows to this outbox, which can overtake the tableless events of their key",
+            "set tableless on all its steps, or on none"}}});
   registry.add(ComponentInfo{.scheme = "outbox",
                              .spec = outbox::endpoint_spec,
                              .make = make_outbox,

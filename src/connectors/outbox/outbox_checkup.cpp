@@ -122,9 +122,9 @@ async<> check_columns(sql::Database& database, const OutboxOptions& options, Fin
   const Result<TableShape> shape =
       co_await prepare_shape(database, shape_of(options), options.sent, false);
   if (shape) {
-    std::vector<Error> warnings = co_await table_warnings(database, *shape);
-    if (shape->counts_events() && options.standbys_min == 0)
-      warnings.push_back(counter_warning(database.dialect(), *shape));
+    const Result<void> safe = co_await refuse_unsafe_table(database, *shape);
+    if (!safe) out.error(ailment::kSetting, safe.error().what, safe.error().hint);
+    const std::vector<Error> warnings = co_await table_warnings(database, *shape);
     for (const Error& warning : warnings)
       out.warning(ailment::kSetting, warning.what, warning.hint);
   } else if (shape.error().reason != ErrorReason::missing) {  // the check of the tables knows

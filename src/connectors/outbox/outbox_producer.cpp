@@ -46,12 +46,13 @@ std::string insert_statement(sql::Dialect dialect, const OutboxOptions& options)
   return make_statements(dialect, table, SentPolicy::mark).insert;
 }
 
-// A UUID that is the same when an outbox event comes again; null for other messages. All that the
+// A UUID that is the same when a source delivers its message again; null for other messages. All that the
 // row says counts, because tenants and tables with a counter use an event id twice.
 Value repeatable_id(const Exchange& exchange, const Scope& scope, const HeaderFilter& stored,
                     const Value& key, const Value& type, const Value& body) {
   const Headers& headers = exchange.message.headers;
-  std::string facts = headers.find("outbox.eventId") ? step_id(exchange, scope) : "";
+  const bool is_event = headers.find("outbox.eventId") != nullptr;
+  std::string facts = is_event || exchange.redeliverable ? step_id(exchange, scope) : "";
   if (facts.empty()) return {};
   if (exchange.from_route) facts += *exchange.from_route;
   // The copies of an event with a UUID have other times.
@@ -60,8 +61,10 @@ Value repeatable_id(const Exchange& exchange, const Scope& scope, const HeaderFi
   for (const Value* const part : {headers.find("outbox.tenant"),
                                   unique ? nullptr : headers.find("outbox.createdAt"), &key, &type})
     facts += '\n' + (part ? part->to_text() : "");
+  // The headers of a broker can count the deliveries.
   for (const auto& [name, value] : headers)
-    if (stored.passes(name) && !iequals(name, kTraceparent) && !iequals(name, kTracestate))
+    if (is_event && stored.passes(name) && !iequals(name, kTraceparent) &&
+        !iequals(name, kTracestate))
       facts += '\n' + name + ':' + value.to_text();
   std::string id = call_digest(facts, body.raw());
   id[12] = '4';

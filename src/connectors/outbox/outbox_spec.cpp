@@ -200,8 +200,8 @@ std::vector<OptionSpec> relay_part() {
        .doc = "What happens after the last attempt, or at once when the payload is invalid or "
               "permanently refused: skip (or deadLetter) makes the row dead and goes on with its "
               "key, park keeps the key waiting for an operator, block tries for ever and keeps the "
-              "key waiting.",
-       .fallback = "skip",
+              "key waiting. Unless the option is written, an event without a key becomes dead.",
+       .fallback = "park",
        .values = {"skip", "deadLetter", "park", "block"}},
       {.name = "minStandbys",
        .type = OptionType::integer,
@@ -216,10 +216,10 @@ std::vector<OptionSpec> relay_part() {
        .example = "customer"},
       {.name = "changedRows",
        .type = OptionType::enumeration,
-       .doc = "What a row is that has changed while its route ran: the same event, which is "
-              "marked, or a new one, which is sent again. With compare it is a new one only if its "
-              "event id differs, or two of its time of creation, its key and its contents.",
-       .fallback = "compare",
+       .doc =
+           "What a row is that has changed while its route ran: the same event, which is "
+           "marked, or a new one, which is sent again. With compare it is a new one only if its "
+           "event id differs, or two of its time of creation, its key and its contents. Unset, that holds if the route can write the table, and otherwise it is new.",
        .values = {"compare", "same", "new"}},
       {.name = "jsonPayload",
        .type = OptionType::enumeration,

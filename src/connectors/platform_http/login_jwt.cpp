@@ -91,6 +91,8 @@ ConfigSpec jwt_spec() {
              "certs/issuer.pem"),
       option("jwksUrl", OptionType::text, "The URL of a JWK Set.", {},
              "https://id.example.com/keys"),
+      option("allowWithoutTls", OptionType::boolean,
+             "Lets the keys come over plain HTTP from another host.", "false"),
       option("algorithms", OptionType::list,
              "The algorithms that are allowed. By default HS256 with a secret, else those that fit "
              "the key: RS256 to RS512, PS256 to PS512, ES256 to ES512, EdDSA.",
@@ -141,9 +143,9 @@ Result<std::vector<login::Key>> shared_key(const Config& config, BuildContext& c
     return Error(ErrorKind::config, "secret is in PEM, and whoever knows that text could sign",
                  "give a public key as publicKey");
   if (secret.size() < kTokenSecretMin)
-    context.diagnostics().warning("E0601", config.where("secret"),
-                                  "a key of less than 32 bytes can be guessed from one token",
-                                  "make one with `openssl rand -hex 32`");
+    context.diagnostics().error("E0601", config.where("secret"),
+                                "a key of less than 32 bytes can be guessed from one token",
+                                "make one with `openssl rand -hex 32`");
   return std::vector<login::Key>{{.secret = secret}};
 }
 
@@ -184,10 +186,12 @@ Result<login::KeySourceOptions> key_source_options(const Config& config, BuildCo
                                         : config.text("jwksUrl"));
   if (!url) return Error(ErrorKind::config, given + (": " + url.error().what), url.error().hint);
   const std::string& host = url->target.host;
-  if (!url->target.tls && host != "localhost" && host != "127.0.0.1" && host != "::1")
-    context.diagnostics().warning("E0600", config.where(given),
-                                  "keys are fetched without TLS, so the network can replace them",
-                                  "use https, with caFile for a private authority");
+  if (!url->target.tls && host != "localhost" && host != "127.0.0.1" && host != "::1" &&
+      !config.flag("allowWithoutTls"))
+    context.diagnostics().error(
+        "E0600", config.where(given),
+        "keys are fetched without TLS, so the network can replace them",
+        "use https, with caFile for a private authority; allowWithoutTls=true accepts that in a trusted network");
   login::KeySourceOptions out{.url = std::move(*url),
                               .issuer = discovers ? issuer : "",
                               .client = {},

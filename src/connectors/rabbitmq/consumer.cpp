@@ -94,6 +94,7 @@ class QueueSubscription final : public broker::Subscription {
         auto one = std::make_shared<Unacked>();
         one->wire = std::move(wire);
         one->bytes = one->wire.message.body.raw().size();
+        one->key = one->wire.message.headers.text(kSourceGroupHeader);
         one->since = now;
         one->redelivered = one->is_redelivered();
         out.push_back(std::move(one));
@@ -116,7 +117,6 @@ class QueueSubscription final : public broker::Subscription {
   void fill(Exchange& exchange, const broker::DeliveryPtr& delivery) const override {
     const auto& one = static_cast<Unacked&>(*delivery);
     exchange.message = one.wire.message;
-    exchange.key = exchange.message.headers.text(kSourceGroupHeader);
     if (!exchange.key.empty())
       exchange.message.headers.erase(kSourceGroupHeader);  // the kit sets it
     if (!one.wire.reply_to.empty()) exchange.pattern = ExchangePattern::in_out;
@@ -161,7 +161,9 @@ class QueueSubscription final : public broker::Subscription {
     if (verdict.counts) ++q_->failed_in_row;
     // One message that waits too long would make the broker close the channel of all.
     const bool overdue = q_->shard.clock.steady() - one.since >= options_.consumer_timeout / 6 * 5;
-    one.returns = (verdict.counts && !limited()) || (overdue && !demand().probing);
+    // The later messages of its key would pass one that goes back.
+    one.returns =
+        (verdict.counts && !limited() && one.key.empty()) || (overdue && !demand().probing);
     return false;
   }
 
@@ -227,7 +229,7 @@ std::unique_ptr<Consumer> make_consumer(EndpointOptions options, BuildContext& c
   broker::SourceParts parts;
   parts.system = "rabbitmq";
   parts.uri = options.uri;
-  parts.features = {.own_flow = true, .keyed = false};
+  parts.features = {.own_flow = true};
   parts.state->rules = retry_rules(own);
   parts.options = {.concurrent = own.concurrent, .prefetch = own.prefetch};
   parts.crash_name = crash_name;

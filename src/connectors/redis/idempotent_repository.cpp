@@ -183,12 +183,12 @@ class Repository final : public IdempotentRepository,
 
   bool hold(const std::string& key, uint64_t serial) {
     const bool first = leased_.emplace(key, serial).second;
-    if (!std::exchange(renewing_, true)) spawn(shard_, shared_from_this(), renew());
+    if (!std::exchange(renewing_, true)) spawn(shard_, shared_from_this(), renew_leases());
     return first;
   }
 
   // A failed renewal is repeated in the next round.
-  async<> renew() {
+  async<> renew_leases() {
     while (!leased_.empty()) {
       co_await shard_.clock.sleep(lease_ / 4);
       std::vector<CallPtr> calls;

@@ -1,6 +1,6 @@
 // seda: a bounded in-memory queue between routes of one engine. The sender continues at once (or
-// waits for the reply), the receiving route works at its own pace. Nothing survives a crash of the
-// process: use outbox: where a message must not be lost.
+// waits for the reply), the receiving route works at its own pace. A source that keeps its messages
+// is acknowledged when that route has ended. Other messages do not survive a crash.
 #include "connectors/seda/seda_durable.hpp"
 #include "connectors/seda/seda_endpoint.hpp"
 #include "drom/spi/build_context.hpp"
@@ -62,9 +62,10 @@ ConfigSpec seda_spec() {
       "A bounded in-memory queue between routes of one engine. The sender goes on at once, or "
       "waits for the reply of a request; the receiving route works at its own pace, on a copy of "
       "the message and outside the sender's unit of work. Inside a transacted block the message is "
-      "sent after the commit. The queue is drained when the engine stops and lost when the process "
-      "is killed: set durable=true where a message must survive. A message whose route fails is not "
-      "queued again: give that route a dead letter channel.";
+      "sent after the commit. A source that keeps its messages is acknowledged when the receiving "
+      "route has ended, and delivers again after a failure. Other messages are drained at a stop, "
+      "lost when the process is killed, and not queued again after a failure: set durable=true "
+      "where they must survive.";
   spec.syntax = "seda:name";
   spec.consumes = spec.produces = true;
   spec.options = {
@@ -103,7 +104,7 @@ ConfigSpec seda_spec() {
        .type = OptionType::enumeration,
        .doc =
            "Whether the sender waits until the receiving route has ended: when it expects a reply, "
-           "always, or never.",
+           "always, or never. With Never, the source of the message does not wait either.",
        .fallback = "IfReplyExpected",
        .values = {"IfReplyExpected", "Always", "Never"},
        .side = OptionSide::target},
@@ -192,8 +193,9 @@ Result<std::unique_ptr<Endpoint>> make_queue(std::string name, const Config& con
   Result<std::unique_ptr<Endpoint>> stored = seda::make_durable(options.name, config, context);
   if (!stored || *stored) return stored;
 
+  Holders& holders = Holders::of(context);
   seda::Queues& queues = context.shared<seda::Queues>(std::make_shared<seda::Queues>);
-  seda::Queue& queue = queues.queue(options.name);
+  seda::Queue& queue = queues.queue(options.name, holders);
   const Result<void> sized =
       queue.fix_size(static_cast<size_t>(config.integer("size")), config.given("size"));
   if (!sized) return sized.error();

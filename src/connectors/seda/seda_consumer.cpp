@@ -1,5 +1,3 @@
-#include <unordered_map>
-
 #include "connectors/seda/seda_endpoint.hpp"
 
 namespace drom::seda {
@@ -26,6 +24,8 @@ class SedaConsumer final : public Consumer {
   }
   async<Result<void>> open() override {
     stopped_ = false;
+    if (!options_.on_demand && !std::exchange(open_, true))
+      inbox_->workers += options_.concurrent_consumers;
     co_return Result<void>();
   }
 
@@ -39,23 +39,32 @@ class SedaConsumer final : public Consumer {
     while (!inbox_->items.empty() && batch.size() < max) {
       Item item = std::move(inbox_->items.front());
       inbox_->items.pop_front();
-      item.exchange.delivery = ++deliveries_;
-      if (item.reply) replies_.emplace(deliveries_, std::move(item.reply));
-      batch.push_back(std::move(item.exchange));
       queue_.space.ring_one();
+      if (is_stale(item)) {
+        queue_.end(item, nullptr);
+        continue;
+      }
+      const uint64_t delivery = item.exchange.delivery = queue_.next_delivery();
+      batch.push_back(std::move(item.exchange));
+      inbox_->running.emplace(delivery, std::move(item));
     }
     co_return batch;
   }
+  bool wants(const Exchange& exchange) const override {
+    const auto item = inbox_->running.find(exchange.delivery);
+    return item == inbox_->running.end() || !is_stale(item->second);
+  }
 
-  // A failed exchange is left to the error handler and is not requeued, as in Camel.
+  // A failed exchange is not requeued, as in Camel. A source that waits for it gets the error.
   async<Result<void>> settle(std::vector<Receipt> receipts) override {
     // Released ones go back to the front; backwards, so that they keep their order.
     for (auto it = receipts.rbegin(); it != receipts.rend(); ++it)
       if (it->outcome == Outcome::released) give_back(std::move(it->exchange));
     for (Receipt& receipt : receipts) {
       if (receipt.outcome == Outcome::released) continue;
-      if (const auto reply = take_reply(receipt.exchange.delivery))
-        reply->answered(std::move(receipt.exchange));
+      const Item item = take(receipt.exchange.delivery);
+      queue_.end(item, receipt.outcome == Outcome::failed ? receipt.exchange.error.get() : nullptr);
+      if (item.reply) item.reply->answered(std::move(receipt.exchange));
     }
     co_return Result<void>();
   }
@@ -65,30 +74,38 @@ class SedaConsumer final : public Consumer {
     if (options_.purge_when_stopping) purge();
     inbox_->consumers.ring_all();
   }
-  async<> close() override { co_return; }
+  async<> close() override {
+    if (std::exchange(open_, false)) inbox_->workers -= options_.concurrent_consumers;
+    co_return;
+  }
 
  private:
+  // Its message comes again from its source, so the copy must not overtake an earlier one.
+  static bool is_stale(const Item& item) { return item.claim && item.claim->must_return(); }
+
   void give_back(Exchange exchange) {
-    std::shared_ptr<Reply> reply = take_reply(exchange.delivery);
-    if (stopped_ && options_.purge_when_stopping) {
-      if (reply) reply->failed(purged());
-      return;
-    }
+    Item item = take(exchange.delivery);
+    if (is_stale(item)) return queue_.end(item, nullptr);
+    if (stopped_ && options_.purge_when_stopping) return drop(item);
     exchange.flow = Flow::running;
     exchange.error.reset();
     exchange.error_exhausted = false;
-    inbox_->items.push_front(Item{std::move(exchange), std::move(reply)});
+    item.exchange = std::move(exchange);
+    inbox_->items.push_front(std::move(item));
     if (options_.on_demand) inbox_->consumers.ring_one();
   }
+  void drop(const Item& item) {
+    const Error error = purged();
+    queue_.end(item, &error);
+    if (item.reply) item.reply->failed(error);
+  }
   void purge() {
-    for (const Item& item : inbox_->items)
-      if (item.reply) item.reply->failed(purged());
-    inbox_->items.clear();
+    for (const Item& item : std::exchange(inbox_->items, {})) drop(item);
     queue_.space.ring_all();
   }
-  std::shared_ptr<Reply> take_reply(uint64_t delivery) {
-    auto node = replies_.extract(delivery);
-    return node.empty() ? nullptr : std::move(node.mapped());
+  Item take(uint64_t delivery) {
+    auto node = inbox_->running.extract(delivery);
+    return node.empty() ? Item() : std::move(node.mapped());
   }
   Error purged() const {
     return Error(ErrorKind::cancelled, "'seda:" + options_.name + "' was purged while stopping");
@@ -98,8 +115,7 @@ class SedaConsumer final : public Consumer {
   Options options_;
   Clock& clock_;
   std::shared_ptr<Inbox> inbox_;
-  std::unordered_map<uint64_t, std::shared_ptr<Reply>> replies_;
-  uint64_t deliveries_ = 0;
+  bool open_ = false;
   bool stopped_ = false;
 };
 

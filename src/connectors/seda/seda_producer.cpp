@@ -3,6 +3,7 @@
 #include "spi/attachments/caller.hpp"
 #include "spi/attachments/handling.hpp"
 #include "spi/call_id.hpp"
+#include "spi/traits.hpp"
 
 namespace drom::seda {
 namespace {
@@ -20,6 +21,9 @@ class SedaProducer final : public Producer {
 
   bool defers_in_transaction() const override {
     return options_.transacted && options_.wait != WaitForReply::always;
+  }
+  SendTraits traits() const override {
+    return {.holds_source = options_.wait == WaitForReply::if_expected};
   }
   async<Result<void>> open() override {
     closed_ = false;
@@ -50,7 +54,8 @@ class SedaProducer final : public Producer {
       if (waits_for_reply(exchange)) {
         co_await request(exchange, scope.clock);
       } else {
-        queue_.push(Item{detached(exchange, ExchangePattern::in_only), nullptr});
+        queue_.push(Item{detached(exchange, ExchangePattern::in_only), nullptr},
+                    options_.wait == WaitForReply::never ? nullptr : &exchange);
       }
     }
   }
@@ -101,12 +106,18 @@ class SedaProducer final : public Producer {
   }
 
   async<> request(Exchange& exchange, Clock& clock) {
+    const std::vector<const Queue*> occupied = queue_.occupied_by(exchange);
+    if (Result<void> free = queue_.can_serve(occupied); !free)
+      co_return exchange.fail(std::move(free.error()));
     const auto reply = std::make_shared<Reply>();
     reply->alarm = clock.make_alarm();
     // The caller's transaction stays open while the other route asks for connections.
     const Suspension suspension(exchange);
     Exchange copy = detached(exchange, ExchangePattern::in_out);
     if (auto outer = attached<SuspendedUnit>(exchange)) attach(copy, std::move(outer));
+    copy.redeliverable = exchange.redeliverable;
+    copy.relayed = exchange.relayed;
+    reply->occupied = occupied;
     queue_.push(Item{std::move(copy), reply});
     const bool limited = options_.timeout > milliseconds(0);
     const milliseconds timeout = limited ? options_.timeout : milliseconds::max();

@@ -27,15 +27,16 @@ bool refuses_greeting(std::string_view reply) {
   return says(reply, " helo ") || says(reply, " ehlo ");
 }
 
-// RFC 3463: the subjects of addresses, mailboxes, commands and content, a mail that is too large, and
-// the code with which Microsoft 365 refuses an unknown recipient.
-// Those of the system, the network and policies can concern all mail, as a used-up quota does.
-bool is_of_bad_mail(std::string_view reply) {
+// Only a refused recipient or size is final. Any other refusal can concern all mail, as a used-up quota
+// does. The codes are those of RFC 3463, and the one by which Microsoft 365 refuses a recipient.
+bool is_of_bad_mail(std::string_view reply, bool of_recipient) {
   const std::string_view status = reply.substr(std::min<size_t>(reply.size(), 4));
   if (!status.starts_with("5."))
-    return is_among(reply.substr(0, 3), {"501", "550", "551", "552", "553"});
-  return is_among(status.substr(0, 4), {"5.1.", "5.2.", "5.5.", "5.6."}) ||
-         is_among(status.substr(0, 6), {"5.3.4 ", "5.4.1 "});
+    return reply.starts_with("552") ||
+           (of_recipient && is_among(reply.substr(0, 3), {"501", "550", "551", "553"}));
+  return is_among(status.substr(0, 6), {"5.1.1 ", "5.1.2 ", "5.1.3 ", "5.2.3 ", "5.3.4 "}) ||
+         (of_recipient && (is_among(status.substr(0, 4), {"5.1.", "5.2.", "5.5."}) ||
+                           status.starts_with("5.4.1 ")));
 }
 
 // XOAUTH2 gives the reason as a challenge in base64, at which libcurl ends the dialog.
@@ -107,7 +108,7 @@ Error Dialog::refusal_error() const {
             server.url() + " refused " + what + " (" + code + ")",
             std::string(kAnswerPrefix) + said);
   if (!code.starts_with('5')) out.kind = of_all ? ErrorKind::not_connected : ErrorKind::transient;
-  if (out.kind == ErrorKind::rejected && !is_of_bad_mail(said)) mark_unknown(out);
+  if (out.kind == ErrorKind::rejected && !is_of_bad_mail(said, recipient)) mark_unknown(out);
   if (of_greeting)
     out.hint += "; write the full name of this machine in mail.smtp.localhost";
   else if (lacks_login())

@@ -49,7 +49,7 @@ class SqlEndpoint final : public Endpoint,
   SqlEndpoint(BuildContext& context, SqlServices services, SqlOptions options)
       : context_(context), services_(services), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
-  EndpointTraits traits() const override { return {.stored = true}; }
+  EndpointTraits traits() const override { return {.stored = true, .only_looks = only_reads()}; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     is_source_ = true;
     SqlServices services = services_;

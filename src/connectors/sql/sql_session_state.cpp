@@ -66,9 +66,9 @@ Result<void> report_state(const SqlText& text, const std::string& source, const 
                           const EvalScope& scope) {
   if (text.leftover == Leftover::stays)
     return guessed(
-        scope, {Guess::unsafe_combination, "hidden-session-state", Certainty::uncertain},
-        source + " leaves state in the pooled connection, where other messages can meet it",
-        "keep it to a transacted block, or use a data source without a pooler");
+        scope, {Guess::unsafe_combination, "hidden-session-state", Certainty::certain},
+        source + " would leave state in the pooler's session, where the next client meets it",
+        "let it end with the transaction, as with SET LOCAL or set_config(..., true), or use a data source without a pooler");
   if (text.leftover == Leftover::told || exchange.unit) return {};
   return guessed(
       scope, {Guess::no_effect, "hidden-state-outside-block"},

@@ -26,8 +26,6 @@
 namespace drom {
 namespace {
 
-constexpr size_t kToldMax = 1000;
-
 // The header that a secret was looked up into must not be sent, here or by a later step. A short
 // secret can be in other headers by chance, so the expression must name the header.
 void keep_at_home(const UriTemplate::Notes::Secret& secret, Headers& headers) {
@@ -184,10 +182,15 @@ class DynamicSend final : public AsyncProcessor {
       return std::nullopt;
     }
     for (const UriTemplate::Notes::Secret& secret : notes.secrets) {
-      if (secret.value.empty())
-        warn_of_empty(secret.option, *uri, scope);
-      else
-        keep_at_home(secret, exchange.message.headers);
+      if (secret.value.empty()) {
+        exchange.fail(
+            Error(ErrorKind::data,
+                  "the value for '" + std::string(secret.option) +
+                      "' is empty, so the message would leave without its signature or login",
+                  "give it a value, or send such messages in another branch of a choice"));
+        return std::nullopt;
+      }
+      keep_at_home(secret, exchange.message.headers);
     }
     return std::move(*uri);
   }
@@ -200,13 +203,6 @@ class DynamicSend final : public AsyncProcessor {
     else if (!options_.ignore_invalid)
       exchange.fail(producer.error());
     return producer.ok();
-  }
-
-  void warn_of_empty(std::string_view option, const std::string& uri, const Scope& scope) {
-    const std::string target = mask_path_token(mask_secrets(uri.substr(0, uri.find('?'))));
-    if (told_.size() < kToldMax && told_.insert(target).second)
-      scope.log.warn(scope.route, "the value for '" + std::string(option) + "' is empty, so " +
-                                      target + " gets messages without that signature or login");
   }
 
   Result<std::string> checked(std::string uri) const {
@@ -228,7 +224,6 @@ class DynamicSend final : public AsyncProcessor {
   TaskGroup& tasks_;
   std::shared_ptr<Gate> turns_, permits_;
   std::shared_ptr<InCallOrder> in_order_ = std::make_shared<InCallOrder>();
-  std::set<std::string> told_;
 };
 
 Overlap overlap_of(const UriTemplate& uri, const StepSpec& spec, const Config& config,

@@ -26,6 +26,7 @@ class Deferral final : public AsyncProcessor {
       : producer_(producer), lease_(std::move(lease)) {
     options_.pattern = options.pattern;
     options_.target = options.target;
+    options_.targets = options.targets;
   }
   async<> run(Batch& batch, Scope& scope) override {
     return send(batch.front(), producer_, options_, scope, lease_);
@@ -94,8 +95,17 @@ Result<void> can_wait(Exchange& exchange, Producer& producer, const SendOptions&
     if (options.relay_delivers) mark_delivery(exchange, scope, own);
     if (!allowed) return allowed;
   }
-  if (!exchange.unit || !exchange.unit->final_captures) return {};
-  return FinalUnit{*exchange.unit->final_captures}.admits(producer, options.target);
+  if (exchange.unit && exchange.unit->final_captures)
+    return FinalUnit{*exchange.unit->final_captures}.admits(producer, options.target);
+  if (!options.target.empty() || !options.targets || producer.traits().stands_in ||
+      !options.targets->needs_named_target(scope))
+    return {};
+  return Error(
+      ErrorKind::config,
+      "a send to a computed target cannot be stored with the transaction, so a crash or an "
+      "outage would lose it",
+      "use `to`, or write to `outbox:NAME` and compute the target in its relay; "
+      "`outbox: none` on the data source accepts the loss");
 }
 
 }  // namespace
@@ -246,6 +256,7 @@ void add_send_options(ConfigSpec& spec) {
 
 SendOptions read_send_options(const Config& config, BuildContext& context) {
   SendOptions out;
+  out.targets = &SendTargets::of(context);
   out.reply = reply_use(config.where("uri"), context);
   if (config.has("pattern"))
     out.pattern = iequals(config.text("pattern"), "InOut") ? ExchangePattern::in_out

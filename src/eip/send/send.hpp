@@ -13,6 +13,8 @@
 
 namespace drom {
 
+class SendTargets;
+
 struct SendOptions {
   std::optional<ExchangePattern> pattern;  // for this send only
   std::string variable_send;               // send this variable instead of the body
@@ -20,6 +22,7 @@ struct SendOptions {
   std::string target;                      // the endpoint's key in SendTargets; empty: none
   std::shared_ptr<const Delivering> delivering;  // null: the send is no delivery
   bool relay_delivers = false;  // it is captured, so it is checked as the relay will send it
+  const SendTargets* targets = nullptr;
   ReplyUse reply = ReplyUse::none;
   mutable bool has_warned = false;
   bool plain() const { return !pattern && variable_send.empty() && variable_receive.empty(); }

@@ -42,11 +42,15 @@ class Aggregate final : public HoldingStep {
   }
 
   bool flush(const HoldSource* source) override {
-    if (!o_.forces_on_stop) return false;
-    const auto keys =
-        machine_.keys([&](const Open& open) { return open.claim.hold->from(source); });
+    // Unless the route has chosen, only the groups that no source delivers again must leave.
+    const bool rescues =
+        !o_.forces_on_stop && !source && engine_stops() && !(o_.waits_on_stop && o_.timed());
+    if (!o_.forces_on_stop.value_or(rescues)) return false;
+    const auto keys = machine_.keys([&](const Open& open) {
+      return open.claim.hold->from(source) && !(rescues && open.claim.hold->returnable());
+    });
     for (const std::string& key : keys) machine_.complete(key, CompletedBy::force);
-    send_completed();
+    send_completed(rescues && !o_.ends_incomplete());
     return !keys.empty();
   }
 
@@ -147,7 +151,7 @@ class Aggregate final : public HoldingStep {
     return {};
   }
 
-  void send_completed() {
+  void send_completed(bool as_failures = false) {
     for (auto& [key, open, size, by] : machine_.completed) {
       if (by == CompletedBy::timeout && o_.discards_on_timeout) {
         discard(open.claim);
@@ -157,6 +161,7 @@ class Aggregate final : public HoldingStep {
       exchange.properties.set(kSize, static_cast<int64_t>(size));
       set_written_key(exchange, key);
       exchange.properties.set(kCompletedBy, name_of(by));
+      if (as_failures) exchange.fail(incomplete_group_error());
       send({std::move(exchange), std::move(open.claim), std::move(key), size});
     }
     machine_.completed.clear();
@@ -266,7 +271,9 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
             .ignores_invalid = config.flag("ignoreInvalidCorrelationKeys"),
             .discards_on_timeout = config.flag("discardOnCompletionTimeout"),
             .discards_on_failure = config.flag("discardOnAggregationFailure"),
-            .forces_on_stop = config.flag("forceCompletionOnStop"),
+            .forces_on_stop = config.has("forceCompletionOnStop")
+                                  ? std::optional(config.flag("forceCompletionOnStop"))
+                                  : std::nullopt,
             .waits_on_stop = config.flag("completeAllOnStop"),
             .parallel = config.flag("parallelProcessing")};
   o.merge.keeps_envelopes = config.flag("keepEnvelope");
@@ -314,7 +321,9 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
       .size = o.size ? 0 : rules.size,
       .one_group = constant || rules.on_new_group,
       .timed = timed && config.text("whenSourceIsFull") == "wait",
-      .cure = "an aggregationRepository of type drom.sqlAggregationRepository keeps them"};
+      .may_acknowledge = config.text("whenSourceIsFull") != "wait",
+      .drops_at_stop = !o.forces_on_stop && !o.ends_incomplete() && !(o.waits_on_stop && timed),
+      .cure = "add an aggregationRepository of type drom.sqlAggregationRepository"};
   return Step(std::make_unique<Aggregate>(std::move(o), std::move(facts), spec, context));
 }
 

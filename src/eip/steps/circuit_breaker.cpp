@@ -15,8 +15,10 @@
 #include "spi/attachments/handling.hpp"
 #include "spi/attachments/recall.hpp"
 #include "spi/attachments/required_call.hpp"
+#include "spi/deliveries.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/load/call_sites.hpp"
+#include "spi/outage_rule.hpp"
 #include "spi/placement.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/trail.hpp"
@@ -59,6 +61,8 @@ class CircuitBreaker final : public AsyncProcessor {
     std::unique_ptr<Pipeline> fallback;  // null: none
     bool inherits_handler = false;
     std::unique_ptr<Guarded> guarded{};  // null: the step has its own breaker
+    HandlerEffect fallback_effect = {};
+    std::shared_ptr<const Delivering> delivering = {};
   };
 
   CircuitBreaker(Parts parts, const StepSpec& spec, BuildContext& context)
@@ -82,8 +86,8 @@ class CircuitBreaker final : public AsyncProcessor {
       log_change(scope);
       if (verdict == Verdict::cancelled) continue;
       const bool excused = verdict == Verdict::ignored || verdict == Verdict::unrecorded;
-      const bool keeps_error =
-          exchange.failed() && verdict != Verdict::ignored && attached<RequiredCall>(exchange);
+      const bool keeps_error = exchange.failed() && verdict != Verdict::ignored &&
+                               (attached<RequiredCall>(exchange) || fallback_would_lose(exchange));
       const bool falls_back = parts_.fallback && exchange.failed() && !excused && !keeps_error;
       describe(exchange.properties, verdict, excused, falls_back || verdict == Verdict::degraded);
       if (falls_back) {
@@ -228,12 +232,16 @@ class CircuitBreaker final : public AsyncProcessor {
     if (excused) out.set(kIgnored, true);
   }
 
-  // Camel drops these errors. A one-way message would be acknowledged without its effect, so it
-  // keeps the error unless the route has asked for that.
+  bool fallback_would_lose(const Exchange& exchange) const {
+    return parts_.fallback && parts_.delivering->ends_message && waits_out_outage(exchange) &&
+           parts_.fallback_effect.drops();
+  }
+
+  // Camel drops these errors. The message would count as done without its effect, so it keeps the
+  // error unless the route has asked for that.
   bool passes_on(const Exchange& exchange, Verdict verdict) const {
-    const bool one_way = !has_caller(exchange);
-    if (verdict == Verdict::open) return !options().fails_when_open.value_or(one_way);
-    return verdict == Verdict::ignored || (verdict == Verdict::unrecorded && !one_way);
+    if (verdict == Verdict::open) return !options().fails_when_open.value_or(true);
+    return verdict == Verdict::ignored || (verdict == Verdict::unrecorded && has_caller(exchange));
   }
 
   void log_change(const Scope& scope) {
@@ -337,6 +345,7 @@ Step make_circuit_breaker(const StepSpec& spec, const Config& config, BuildConte
                               context.build_pipeline(spec.steps), nullptr,
                               config.flag("inheritErrorHandler")};
   can_be_refused.reset();
+  parts.delivering = Deliveries::add_block(context);
   for (const StepSpec& clause : spec.clauses) {
     if (clause.name != "onFallback" || is_disabled(clause, context)) continue;
     const Config fallback = clause_config(fallback_spec(), clause, context);
@@ -344,16 +353,14 @@ Step make_circuit_breaker(const StepSpec& spec, const Config& config, BuildConte
       context.diagnostics().error("E0505", fallback.where("fallbackViaNetwork"),
                                   "fallbackViaNetwork must be false",
                                   "leave it out: any fallback can use the network");
+    const size_t first_call = RouteGraph::of(context).next_call();
     parts.fallback = context.build_pipeline(clause.steps);
+    parts.fallback_effect = HandlerEffect(clause.steps, first_call, context);
   }
   if (config.has("resilience")) {
     parts.guarded = guard_steps(parts.steps, spec, config, context);
     parts.options.fails_when_open = true;
   }
-  if (!parts.fallback && !parts.options.fails_when_open.has_value())
-    context.diagnostics().warning("E0511", spec.where,
-                                  "while this breaker is open, requests skip its steps and go on",
-                                  "add onFallback, or set throwExceptionWhenHalfOpenOrOpenState");
   return Step(std::make_unique<CircuitBreaker>(std::move(parts), spec, context));
 }
 

@@ -3,8 +3,10 @@
 // without one, and for errors inside doCatch or doFinally, the step itself fails. doFinally always
 // runs, also after `stop`.
 #include "spi/attachments/recall.hpp"
+#include "spi/deliveries.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/load/call_sites.hpp"
+#include "spi/outage_rule.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/trail.hpp"
 
@@ -15,6 +17,7 @@ struct Catch {
   std::vector<std::string> exceptions;
   ExpressionPtr when;  // null: always
   std::unique_ptr<Pipeline> children;
+  HandlerEffect effect;
 
   bool names(const Error& error) const {
     for (const std::string& exception : exceptions)
@@ -30,6 +33,8 @@ class DoTry final : public AsyncProcessor {
     std::vector<Catch> catches;
     std::unique_ptr<Pipeline> finally;  // null: none
     bool streams = false;
+    // Only a block that ends its message can lose it. An earlier one can hold an optional call.
+    std::shared_ptr<const Delivering> delivering;
   };
   explicit DoTry(Parts parts) : parts_(std::move(parts)) {}
 
@@ -53,11 +58,16 @@ class DoTry final : public AsyncProcessor {
   }
 
  private:
+  bool passes(const Catch& clause, const Exchange& exchange) const {
+    return parts_.delivering->ends_message && waits_out_outage(exchange) && !clause.when &&
+           !names_outage(clause.exceptions, *exchange.error) && clause.effect.drops();
+  }
+
   // The clause for the error of the exchange, which then is caught; null leaves the exchange
   // failed. onWhen sees the exchange as doCatch would, with ${exception.message}.
   Catch* find(Exchange& exchange, const EvalScope& eval) {
     for (Catch& clause : parts_.catches) {
-      if (!clause.names(*exchange.error)) continue;
+      if (!clause.names(*exchange.error) || passes(clause, exchange)) continue;
       std::unique_ptr<Error> earlier = std::move(exchange.caught);
       exchange.catch_error();
       if (!clause.when) return &clause;
@@ -148,6 +158,7 @@ ConfigSpec do_try_spec() {
 Step make_do_try(const StepSpec& spec, const Config&, BuildContext& context) {
   const ConfigSpec catch_spec = catch_clause();
   DoTry::Parts parts;
+  parts.delivering = Deliveries::add_block(context);
   {
     const CallSites::Uncertain fails_alone(context);
     parts.attempt = context.build_pipeline(spec.steps);
@@ -155,6 +166,7 @@ Step make_do_try(const StepSpec& spec, const Config&, BuildContext& context) {
   bool complete = parts.attempt != nullptr;
   for (const StepSpec& clause : spec.clauses) {
     if (is_disabled(clause, context)) continue;
+    const size_t first_call = RouteGraph::of(context).next_call();
     std::unique_ptr<Pipeline> children = context.build_pipeline(clause.steps);
     complete = complete && children;
     if (clause.name == "doFinally") {
@@ -162,8 +174,9 @@ Step make_do_try(const StepSpec& spec, const Config&, BuildContext& context) {
       continue;
     }
     const Config config = clause_config(catch_spec, clause, context);
-    parts.catches.push_back(
-        Catch{config.list("exception"), config.expression("onWhen"), std::move(children)});
+    parts.catches.push_back(Catch{config.list("exception"), config.expression("onWhen"),
+                                  std::move(children),
+                                  HandlerEffect(clause.steps, first_call, context)});
   }
   if (parts.catches.empty() && !parts.finally)
     context.diagnostics().error("E0503", spec.where, "doTry has neither doCatch nor doFinally",

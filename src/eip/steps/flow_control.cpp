@@ -204,7 +204,8 @@ Step make_delay(const StepSpec&, const Config& config, BuildContext& context) {
 }  // namespace
 
 void register_flow_control_step(Registry& registry) {
-  registry.add(StepInfo{"stop", stop_spec, make_stop, {.pure = true, .copies = true}});
+  registry.add(
+      StepInfo{"stop", stop_spec, make_stop, {.pure = true, .copies = true, .ends_message = true}});
   registry.add(
       StepInfo{"throwException", throw_spec, make_throw, {.copies = true, .never_waits = true}});
   registry.add(

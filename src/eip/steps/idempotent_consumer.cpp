@@ -1,7 +1,7 @@
 // Idempotent Receiver: handles a message once, however often it is delivered. Use it at the start
 // of whatever must not happen twice. With a SQL repository inside `transacted` it is the inbox: key
-// and effect commit together, so that the effect happens exactly once. Without a transaction a
-// crash between key and effect leaves a key without its effect; then prefer a transaction.
+// and effect commit together, so that the effect happens exactly once. Without a transaction the
+// key is leased, and stored after the effect, so a crash in between repeats the steps.
 //
 // A duplicate skips the block and continues after it, as in Camel. The key is computed once, before
 // the block, so steps cannot change which key is confirmed or released. Keys belong to a consumer
@@ -16,15 +16,16 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/idempotent_repository.hpp"
 #include "eip/consumer_names.hpp"
-#include "eip/inbox_checks.hpp"
 #include "expr/guess.hpp"
 #include "observe/counters.hpp"
 #include "rt/completions.hpp"
 #include "rt/failpoint.hpp"
 #include "rt/hold.hpp"
+#include "rt/wait_list.hpp"
 #include "spi/arrival.hpp"
 #include "spi/former_key.hpp"
 #include "spi/load/call_sites.hpp"
+#include "spi/outage_rule.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace_context.hpp"
@@ -39,6 +40,7 @@ class IdempotentConsumer final : public AsyncProcessor {
   struct Options {
     ExpressionPtr key;
     bool eager = true;
+    bool leases = true;  // false: the route accepts that a crash leaves a key without its effect
     bool skip_duplicate = true;
     bool remove_on_failure = true;
     bool completion_eager = false;
@@ -80,7 +82,37 @@ class IdempotentConsumer final : public AsyncProcessor {
   struct Content {
     size_t key = 0, digest = 0;
   };
+  // A key that this exchange has taken.
+  struct Claim {
+    std::string key;
+    IdempotentRepository& repository;
+    Watch watch = {};
+    std::shared_ptr<AckHold> hold = {};  // set if a copy of the message waits in memory
+  };
+  // While it lives, the steps run for its key, and other messages with that key await the outcome.
+  class Running {
+   public:
+    Running(IdempotentConsumer& step, const std::string& key, uint64_t serial)
+        : step_(step), entry_(step.running_.try_emplace(key, serial)) {}
+    Running(const Running&) = delete;
+    Running& operator=(const Running&) = delete;
+    ~Running() {
+      if (!entry_.second) return;
+      step_.running_.erase(entry_.first);
+      step_.key_ended_.ring_all();
+    }
+
+   private:
+    IdempotentConsumer& step_;
+    std::pair<std::map<std::string, uint64_t>::iterator, bool> entry_;
+  };
   static constexpr size_t kContentsMax = 16'384;
+
+  // True if another message runs the steps for this key. The parts of one message share its fate.
+  bool runs_elsewhere(const std::string& key, const Exchange& exchange) const {
+    const auto found = running_.find(key);
+    return found != running_.end() && found->second != exchange.serial;
+  }
 
   // The unit of work is atomic, so no key needs to be confirmed or released.
   async<> run_together(Batch& batch, Scope& scope) {
@@ -125,7 +157,13 @@ class IdempotentConsumer final : public AsyncProcessor {
       exchange.fail(failpoint_error("inbox.before_insert"));
       co_return;
     }
-    const Result<bool> fresh = co_await claim(*key, former, exchange);
+    const bool leases = options_.eager && options_.leases && !exchange.unit;
+    std::optional<Running> running;
+    while (leases && runs_elsewhere(*key, exchange))
+      co_await key_ended_.wait(scope.clock, milliseconds::max());
+    if (leases) running.emplace(*this, *key, exchange.serial);
+    Claim own{*key, leases ? consumer_.stored.leasing(repository_) : repository_};
+    const Result<bool> fresh = co_await claim(own, former, exchange);
     if (!fresh) {
       // It is unknown whether the key is stored. Do not remove it: another delivery can own it.
       exchange.fail(fresh.error());
@@ -143,16 +181,14 @@ class IdempotentConsumer final : public AsyncProcessor {
       co_return;
     }
     // In a transaction, a dead letter rolls the key back.
-    const Watch watch = exchange.unit ? nullptr : LetterWatch::begin(exchange);
+    if (!exchange.unit) own.watch = LetterWatch::begin(exchange);
     if (failpoint("inbox.inserted_no_effect")) {
       exchange.fail(failpoint_error("inbox.inserted_no_effect"));
     } else {
       const std::shared_ptr<AckHold> hold = hold_of(exchange);
       const uint64_t joins = hold ? hold->joins() : 0;
       co_await run_one(*children_, exchange, scope);
-      if (hold && hold->joins() > joins)
-        hold->on_return([this, key = *key, serial = exchange.serial, &log = scope.log,
-                         route = scope.route] { return forget(key, serial, log, route); });
+      if (hold && hold->joins() > joins) own.hold = hold;
       if (!exchange.failed() && failpoint("inbox.effect_no_commit"))
         exchange.fail(failpoint_error("inbox.effect_no_commit"));
     }
@@ -161,10 +197,10 @@ class IdempotentConsumer final : public AsyncProcessor {
     // In a transaction the commit decides whether the key stays. After a failed step the key is
     // released at once, before any redelivery or error handler.
     const bool ends_here = options_.completion_eager || exchange.unit || has_failed(exchange);
-    if (ends_here) co_return co_await settle(*key, watch, exchange, scope.log, scope.route);
-    Completions::add(exchange,
-                     [this, key = *key, watch, &log = scope.log, route = scope.route](
-                         Exchange& ended) { return settle(key, watch, ended, log, route); });
+    if (ends_here) co_return co_await settle(std::move(own), exchange, scope.log, scope.route);
+    Completions::add(exchange, [this, own, &log = scope.log, route = scope.route](Exchange& ended) {
+      return settle(own, ended, log, route);
+    });
   }
 
   // A file's source removes it after the skip, so other content under a known key is lost. The
@@ -194,11 +230,15 @@ class IdempotentConsumer final : public AsyncProcessor {
     return taken.empty() ? nullptr : taken.back();
   }
 
-  // The message had joined a group and comes again, so it must not count as a duplicate.
-  async<> forget(std::string key, uint64_t serial, Log& log, std::string_view route) {
+  // The copies of the message have left memory. If it comes again, it must not count as a duplicate.
+  async<> settle_held(Claim own, bool acknowledged, uint64_t serial, Log& log,
+                      std::string_view route) {
     Exchange owner;
     owner.serial = serial;
-    co_await remove(key, owner, log, route);
+    if (!acknowledged) co_return co_await remove(own, owner, log, route);
+    co_await keep(own, owner);
+    if (owner.failed())
+      log.warn(route, "the key of a message was not kept: " + owner.error->message());
   }
 
   void skip(Exchange& exchange, const Scope& scope) {
@@ -219,19 +259,22 @@ class IdempotentConsumer final : public AsyncProcessor {
 
   static bool has_failed(const Exchange& exchange) { return exchange.failed() || exchange.handled; }
 
-  async<> settle(std::string key, Watch watch, Exchange& exchange, Log& log,
-                 std::string_view route) {
-    if (watch && watch->dead) {
-      if (options_.eager) co_await remove(key, exchange, log, route);
+  async<> settle(Claim own, Exchange& exchange, Log& log, std::string_view route) {
+    if (own.watch && own.watch->dead) {
+      if (options_.eager) co_await remove(own, exchange, log, route);
       co_return;
     }
     // A transaction commits its effects also after a route outside of it has handled an error.
     const bool commits = exchange.unit && repository_.transactional() && !exchange.failed();
-    if (has_failed(exchange) && !commits) {
-      co_await give_back(key, exchange, log, route);
-    } else {
-      co_await keep(key, exchange);
+    if (has_failed(exchange) && !commits) co_return co_await give_back(own, exchange, log, route);
+    if (const std::shared_ptr<AckHold> hold = std::exchange(own.hold, nullptr)) {
+      const auto later = [this, own, serial = exchange.serial, &log, route](bool acknowledged) {
+        return settle_held(own, acknowledged, serial, log, route);
+      };
+      if (hold->on_settle(later)) co_return;
+      if (hold->stale()) co_return co_await remove(own, exchange, log, route);
     }
+    co_await keep(own, exchange);
   }
 
   Result<std::string> key_of(const Exchange& exchange, const Scope& scope, size_t position,
@@ -273,7 +316,7 @@ class IdempotentConsumer final : public AsyncProcessor {
 
   // True when the message is new. Eager: the key is taken before the block, so that a second
   // delivery at the same time is a duplicate already.
-  async<Result<bool>> claim(const std::string& key, const FormerKeys& former, Exchange& exchange) {
+  async<Result<bool>> claim(const Claim& own, const FormerKeys& former, Exchange& exchange) {
     if (!former.empty()) {
       const Result<std::vector<size_t>> known = co_await known_among(former, exchange);
       if (!known) co_return known.error();
@@ -282,13 +325,13 @@ class IdempotentConsumer final : public AsyncProcessor {
     if (!consumer_.former.empty() || !options_.eager) {
       StoredKeys::Names names = consumer_.former;
       if (!options_.eager) names.push_back(consumer_.name);
-      const StoredKeys::Names keys(1, key);
+      const StoredKeys::Names keys(1, own.key);
       const Result<std::vector<bool>> seen =
           co_await consumer_.stored.find(repository_, names, keys, exchange);
       if (!seen) co_return seen.error();
       if (seen->front() || !options_.eager) co_return !seen->front();
     }
-    Result<bool> added = co_await repository_.add(consumer_.name, key, exchange);
+    Result<bool> added = co_await own.repository.add(consumer_.name, own.key, exchange);
     co_return added;
   }
 
@@ -310,9 +353,9 @@ class IdempotentConsumer final : public AsyncProcessor {
     co_return added;
   }
 
-  async<> keep(const std::string& key, Exchange& exchange) {
+  async<> keep(const Claim& own, Exchange& exchange) {
     if (!options_.eager) {
-      Result<bool> added = co_await repository_.add(consumer_.name, key, exchange);
+      Result<bool> added = co_await own.repository.add(consumer_.name, own.key, exchange);
       if (added.ok() && !*added)
         added = Error(ErrorKind::transient, "the same message was handled twice at the same time",
                       "use eager: true");
@@ -321,25 +364,26 @@ class IdempotentConsumer final : public AsyncProcessor {
         co_return;
       }
     }
-    Result<void> confirmed = co_await repository_.confirm(consumer_.name, key, exchange);
+    Result<void> confirmed = co_await own.repository.confirm(consumer_.name, own.key, exchange);
     if (!confirmed) exchange.fail(std::move(confirmed.error()));
   }
 
-  // A message cancelled by shutdown is redelivered, so release its key despite removeOnFailure.
-  async<> give_back(const std::string& key, Exchange& exchange, Log& log, std::string_view route) {
+  // After a shutdown or an outage the message comes again, so its key goes despite removeOnFailure.
+  async<> give_back(const Claim& own, Exchange& exchange, Log& log, std::string_view route) {
     if (!options_.eager) co_return;
-    const bool comes_again = exchange.failed() && exchange.error->kind == ErrorKind::cancelled;
+    const bool comes_again = exchange.failed() && (exchange.error->kind == ErrorKind::cancelled ||
+                                                   waits_out_outage(exchange));
     if (!options_.remove_on_failure && !comes_again) {
-      const Result<void> kept = co_await repository_.confirm(consumer_.name, key, exchange);
+      const Result<void> kept = co_await own.repository.confirm(consumer_.name, own.key, exchange);
       if (!kept)
         log.warn(route, "the key of a failed message was not kept: " + kept.error().message());
       co_return;
     }
-    co_await remove(key, exchange, log, route);
+    co_await remove(own, exchange, log, route);
   }
 
-  async<> remove(const std::string& key, Exchange& exchange, Log& log, std::string_view route) {
-    const Result<void> removed = co_await repository_.remove(consumer_.name, key, exchange);
+  async<> remove(const Claim& own, Exchange& exchange, Log& log, std::string_view route) {
+    const Result<void> removed = co_await own.repository.remove(consumer_.name, own.key, exchange);
     if (!removed)
       log.warn(
           route,
@@ -353,6 +397,8 @@ class IdempotentConsumer final : public AsyncProcessor {
   ConsumerName& consumer_;
   IdempotentRepository& repository_;
   std::unique_ptr<Pipeline> children_;
+  std::map<std::string, uint64_t> running_;  // outside of transactions: Exchange::serial by key
+  WaitList key_ended_;
   uint64_t& skipped_;
   uint64_t logged_ = 0;            // the 1st, 2nd, 4th ... duplicate are logged as info
   std::vector<Content> contents_;  // of recent files; a key replaces the one in its slot
@@ -381,10 +427,11 @@ ConfigSpec idempotent_consumer_spec() {
       option("name", OptionType::text,
              "The consumer under which keys are kept. By default route id and step id; in a route "
              "without an id, its source and subscriber and the step id."),
-      option("eager", OptionType::boolean,
-             "Takes the key before the steps, so that a concurrent copy of the message is a "
-             "duplicate; false takes it afterwards.",
-             "true"),
+      option(
+          "eager", OptionType::boolean,
+          "Unset, the key is reserved before the steps and stored after them, or with their "
+          "transaction. True stores it first, so a crash outside a transaction loses the message. "
+          "False reserves nothing, so concurrent copies both run."),
       option(
           "skipDuplicate", OptionType::boolean,
           "False runs the steps for duplicates too; they carry the property CamelDuplicateMessage.",
@@ -413,7 +460,8 @@ Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildC
   options.key = identifying(config.expression("expression"), "the key");
   if (const OptionText* const key = spec.find("expression"))
     check_constant_key(*key, KeyUse::deduplicates, context.diagnostics());
-  options.eager = config.flag("eager");
+  options.leases = !config.has("eager");
+  options.eager = options.leases || config.flag("eager");
   options.skip_duplicate = config.flag("skipDuplicate");
   options.remove_on_failure = config.flag("removeOnFailure");
   options.completion_eager = config.flag("completionEager");
@@ -428,21 +476,18 @@ Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildC
         did_you_mean(name, context.registry().names<IdempotentRepository>()));
   if (repository && repository->transactional())
     context.joins(repository->data_source(), config.where("idempotentRepository"));
-  if (repository && (repository->transactional() || context.in_unit()))
-    RouteGraph::current(context).upstream.stores_keys = true;
+  // A key that commits with a transaction cannot wait for a group.
+  RouteGraph::Route& route = RouteGraph::current(context);
+  const bool commits =
+      context.in_unit() || (route.is_inline && repository && repository->transactional());
+  const bool outer =
+      std::exchange(route.upstream.stores_keys, route.upstream.stores_keys || commits);
   const CallSites::Uncertain skipped_when_repeated(context);
   ConsumerNames& names = ConsumerNames::of(context);
   ConsumerName* const consumer =
-      repository ? &names.add(*repository, RouteGraph::current(context), config.text("name"))
-                 : nullptr;
-  const size_t first_call = RouteGraph::of(context).next_call();
+      repository ? &names.add(*repository, route, config.text("name")) : nullptr;
   std::unique_ptr<Pipeline> children = context.build_pipeline(spec.steps);
-  if (consumer && repository->transactional() && options.skip_duplicate)
-    InboxChecks::of(context).add({.where = spec.where,
-                                  .data_source = repository->data_source(),
-                                  .captures_sends = consumer->stored.captures_sends(),
-                                  .eager_by_default = !config.given("eager")},
-                                 first_call, context);
+  route.upstream.stores_keys = outer;
   if (!consumer || !children || !options.key) return Step();
   uint64_t& skipped =
       Counters::of(context).duplicates(std::string(name), std::string(context.route_id()));

@@ -35,13 +35,16 @@ struct Options {
   ResequencerRules rules;
   ExpressionPtr position;
   bool reverse, ignores_invalid;
+  bool may_acknowledge = false;
 };
 
 class Resequence final : public HoldingStep {
  public:
   Resequence(Options options, const StepSpec& spec, BuildContext& context)
-      : HoldingStep({.size = options.rules.stream ? 0 : options.rules.size, .timed = true}, 1, spec,
-                    context),
+      : HoldingStep({.size = options.rules.stream ? 0 : options.rules.size,
+                     .timed = true,
+                     .may_acknowledge = options.may_acknowledge},
+                    1, spec, context),
         o_(std::move(options)),
         machine_(o_.rules) {}
 
@@ -202,10 +205,17 @@ ConfigSpec resequence_spec() {
   spec.title = "Resequence";
   spec.doc =
       "Runs its steps for copies of the messages in the order of an expression, one at a time in the background. The source is acknowledged when the copy has passed the steps. Without `steps` it takes the rest of the route.";
-  spec.options = {{.name = "expression",
-                   .type = OptionType::expression,
-                   .doc = "The position of a message.",
-                   .required = true}};
+  spec.options = {
+      {.name = "expression",
+       .type = OptionType::expression,
+       .doc = "The position of a message.",
+       .required = true},
+      {.name = "whenSourceIsFull",
+       .type = OptionType::enumeration,
+       .doc = "With acknowledge, a source that cannot wait for the messages is acknowledged "
+              "early, so that a crash loses them.",
+       .fallback = "wait",
+       .values = {"wait", "acknowledge"}}};
   spec.inline_expression = "expression";
   spec.clauses = {batch_spec(), stream_spec()};
   spec.steps = StepsRule::optional;
@@ -234,7 +244,8 @@ Step make_resequence(const StepSpec& spec, const Config& config, BuildContext& c
                 .reject_old = stream && mode.flag("rejectOld")},
       .position = config.expression("expression"),
       .reverse = !stream && mode.flag("reverse"),
-      .ignores_invalid = mode.flag("ignoreInvalidExchanges")};
+      .ignores_invalid = mode.flag("ignoreInvalidExchanges"),
+      .may_acknowledge = config.text("whenSourceIsFull") != "wait"};
   return Step(std::make_unique<Resequence>(std::move(options), spec, context));
 }
 

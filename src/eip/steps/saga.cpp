@@ -309,6 +309,32 @@ bool is_saga_block(const StepSpec& spec) {
   return !spec.find("name") && !saga::has_saga_steps(spec);
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the route file
+bool has_compensation(const StepSpec& spec) {
+  return spec.find("compensation") || std::ranges::any_of(spec.steps, has_compensation) ||
+         std::ranges::any_of(spec.clauses, has_compensation);
+}
+
+// Refuses a saga with compensations that is kept in memory only because no service is declared for it.
+void check_memory(const StepSpec& spec, const Config& config, bool lists_steps,
+                  BuildContext& context) {
+  struct Declared {
+    bool any, in_memory;
+  };
+  const Registry& registry = context.registry();
+  // The first saga adds the default service.
+  const Declared& declared = context.shared<Declared>([&] {
+    return std::make_shared<Declared>(!registry.names<SagaService>().empty(),
+                                      !registry.names<SagasInMemory>().empty());
+  });
+  if ((lists_steps ? declared.in_memory : declared.any) || !has_compensation(spec)) return;
+  context.diagnostics().error(
+      "E0517", config.where(),
+      "this saga is kept in memory, so after a crash nothing would be compensated",
+      std::string(lists_steps ? "give it `name` and `correlation`, and " : "") +
+          "declare a bean of type drom.sqlSagaService; one of type drom.memorySagaService accepts the risk");
+}
+
 Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context) {
   Parts parts;
   for (const StepSpec& clause : spec.clauses) {
@@ -342,6 +368,7 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
                                parts.propagation < SagaPropagation::not_supported;
   parts.children = parts.lists_steps ? saga::build_unnamed_steps(spec, context)
                                      : context.build_pipeline(spec.steps);
+  check_memory(spec, config, parts.lists_steps, context);
   const Result<SagaService*> service =
       parts.lists_steps ? memory_service_of(config, context) : service_of(config, context);
   if (!service) {

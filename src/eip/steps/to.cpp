@@ -72,7 +72,7 @@ Step make_to(const StepSpec& spec, const Config& config, BuildContext& context) 
   Endpoint* const endpoint = context.endpoint(uri, spec.parameters, where);
   if (endpoint && may_wait(*producer, options)) {
     options.target = endpoint->uri();
-    SendTargets::of(context).add(options.target, *producer, where, context.diagnostics());
+    SendTargets::of(context).add(options.target, *producer, where);
     SendTargets::of(context).note_expressions(options.target, uri, spec.parameters, context);
     const Result<void> safe = FinalUnit::of(context).admits(*producer, options.target);
     if (!safe && context.in_unit() && !may_ask(*producer, options))

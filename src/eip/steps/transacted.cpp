@@ -140,6 +140,8 @@ class Transacted final : public AsyncProcessor {
                           "there is no transaction, and this block demands one",
                           "put it inside a transacted block, or use PROPAGATION_REQUIRED"));
     } else if (propagation_ == Propagation::requires_new || !inside) {
+      // The parts of a split share round trips too.
+      if (trip_max_ > 1 && !inside && sharing_.needs_links()) co_await sharing_.allows(scope);
       const std::shared_ptr<HeldPermits> permits = attached<HeldPermits>(exchange);
       co_await run_in_new(exchange, scope);
       release_permits(exchange, permits);

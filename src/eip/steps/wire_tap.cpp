@@ -8,6 +8,7 @@
 #include "rt/completions.hpp"
 #include "spi/background_work.hpp"
 #include "spi/load/call_sites.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/trail.hpp"
 #include "spi/trace_context.hpp"
@@ -178,6 +179,8 @@ Step make_send(const StepSpec& spec, const Config& config, BuildContext& context
   const Location where = config.where("uri");
   context.begin_unit(BuildContext::Unit::none);
   Producer* const producer = context.producer(uri, spec.parameters, where);
+  if (RouteGraph::Call* const call = producer ? RouteGraph::last_call(context) : nullptr)
+    call->tapped = true;
   context.end_unit();
   if (!producer) return Step();
   note_written_send(*producer, where, options, context);

@@ -12,6 +12,7 @@ void check_usage(const ContextSpec& spec, std::span<const BuiltRoute> routes,
   check_endpoint_usage(endpoints, found);
   for (const WrittenEndpoint& one : endpoints) {
     check_reused_names(one, endpoints, context, found);
+    check_forgetful_target(one, context, found);
     if (const RouteSpec* const route = one.mention.starts)
       check_row_order(one, routes[static_cast<size_t>(route - spec.routes.data())].runner->id(),
                       context, found);
@@ -19,6 +20,7 @@ void check_usage(const ContextSpec& spec, std::span<const BuiltRoute> routes,
   check_error_names(spec, endpoints, context, found);
   for (size_t i = 0; i < spec.routes.size(); ++i)
     check_handlers(spec.routes[i], routes[i].runner->id(), context, found);
+  check_holders(routes, context, found);
   check_batches(routes, context, found);
   LateChecks::Callable callable;
   const auto& graph = RouteGraph::of(context).routes();

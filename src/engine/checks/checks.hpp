@@ -19,12 +19,16 @@ void check_reused_names(const WrittenEndpoint& source, std::span<const WrittenEn
 // Rows that can overtake each other on their way into tables.
 void check_row_order(const WrittenEndpoint& source, const std::string& id, BuildContext& context,
                      Diagnostics& out);
+// A target that keeps nothing as the last send of a message that its source then forgets.
+void check_forgetful_target(const WrittenEndpoint& target, BuildContext& context, Diagnostics& out);
 // Names of errors that never occur.
 void check_error_names(const ContextSpec& spec, std::span<const WrittenEndpoint> endpoints,
                        BuildContext& context, Diagnostics& out);
-// Error handlers that take good events from a relay, or that never act.
+// Error handlers that never act.
 void check_handlers(const RouteSpec& spec, const std::string& id, BuildContext& context,
                     Diagnostics& out);
+// Groups in memory whose messages a crash or a stop would lose.
+void check_holders(std::span<const BuiltRoute> routes, BuildContext& context, Diagnostics& out);
 // Blocks with `batch` that never get more than one message.
 void check_batches(std::span<const BuiltRoute> routes, BuildContext& context, Diagnostics& out);
 // Keys that the messages of several tenants share.

@@ -212,6 +212,35 @@ void check_endpoint_usage(std::span<const WrittenEndpoint> endpoints, Diagnostic
   }
 }
 
+void check_forgetful_target(const WrittenEndpoint& target, BuildContext& context,
+                            Diagnostics& out) {
+  if (!target.rules || target.rules->keeping_options.empty() ||
+      target.mention.side != OptionSide::target)
+    return;
+  const auto is_written = [&](const OptionText& option) {
+    return std::ranges::contains(target.rules->keeping_options, option.name);
+  };
+  if (std::ranges::any_of(target.all, is_written)) return;
+  const RouteGraph& graph = RouteGraph::of(context);
+  const std::string source = target.component->scheme + ":" + target.path;
+  const auto ends_there = [&](const RouteGraph::Call& call) {
+    return call.kind == RouteGraph::Call::Kind::written &&
+           call.source.substr(0, call.source.find('?')) == source && call.position.last &&
+           !call.tapped;
+  };
+  for (const auto& [id, route] : graph.routes()) {
+    if (!route.keeps_messages) continue;
+    for (const auto& [reached, upstream] : graph.reach(id, false)) {
+      const RouteGraph::Route& one = graph.routes().at(reached);
+      if (std::ranges::any_of(graph.calls().first(one.calls.end).subspan(one.body), ends_there))
+        return out.error("E0516", target.mention.where,
+                         "a message of " + route.uri +
+                             " would count as delivered although nobody listens to " + source,
+                         target.rules->keeping_cure);
+    }
+  }
+}
+
 void check_row_order(const WrittenEndpoint& source, const std::string& id, BuildContext& context,
                      Diagnostics& out) {
   if (!source.rules || source.rules->row_order.settings.empty()) return;

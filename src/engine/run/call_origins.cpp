@@ -13,7 +13,11 @@ namespace drom {
 std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const std::string& uri,
                                                    bool pipelines, BuildContext& context) {
   const CallSites::Receivers receivers = CallSites::of(context).of_route(id);
-  const bool step_ids = StepIdUsers::reached_from(id, context);
+  const ComponentInfo* const component = context.registry().component_of(uri);
+  const bool has_ids = component && !component->message_id_headers.empty();
+  // A message that comes again must write the same event.
+  const bool step_ids =
+      StepIdUsers::reached_from(id, context) || (has_ids && receivers.written_outbox);
   if (!receivers.any && !step_ids) return nullptr;
   auto out = std::make_unique<CallOrigins>();
   out->message_ids_ = receivers.message_ids || step_ids;
@@ -28,9 +32,7 @@ std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const 
   // Two routes that read one message make different calls.
   out->reader_ = id + '\n' + uri;
   out->names_.push_back({std::string(kEventId)});
-  const ComponentInfo* const component = context.registry().component_of(uri);
-  if (component && !component->message_id_headers.empty())
-    out->names_.insert(out->names_.begin(), component->message_id_headers);
+  if (has_ids) out->names_.insert(out->names_.begin(), component->message_id_headers);
   return out;
 }
 

@@ -210,9 +210,30 @@ bool RoutePolicy::waits() const {
          });
 }
 
+// True if the failure must reach the source, although a handler would end the message.
+bool RoutePolicy::passes(const Exchange& exchange, const Clause* clause, const Scope& scope) const {
+  if (!waits_out_outage(exchange)) return false;
+  if (clause && (clause->on_when || names_outage(clause->exceptions, *exchange.error)))
+    return false;
+  const bool continued = clause && holds(clause->continued, exchange, scope);
+  const bool buried = dead_letter && !continued && (!clause || !clause->steps);
+  if (!buried && !continued && !(clause && holds(clause->handled, exchange, scope))) return false;
+  if (buried) return exchange.relayed || dead_letter->effect.drops();
+  return clause->effect.drops() || (exchange.relayed && !clause->effect.stops());
+}
+
+bool RoutePolicy::stores(const Error& error) const {
+  const auto takes = [&](const std::string& name) { return matches_exception(name, error); };
+  return (dead_letter && !dead_letter->effect.drops()) ||
+         std::ranges::any_of(clauses, [&](const Clause& clause) {
+           return std::ranges::any_of(clause.exceptions, takes) && !clause.effect.drops();
+         });
+}
+
 bool RoutePolicy::deals_with(const Exchange& exchange, const Scope& scope) const {
   if (exchange.error->kind == ErrorKind::cancelled) return false;
   const Clause* const clause = match(exchange, scope);
+  if (passes(exchange, clause, scope)) return false;
   if (!clause) return dead_letter.has_value();
   if (holds(clause->continued, exchange, scope)) return false;
   return holds(clause->handled, exchange, scope) || (dead_letter && !clause->steps);
@@ -309,11 +330,13 @@ async<> RoutePolicy::give_up(Exchange& exchange, const Clause* clause, int64_t a
 
 async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t attempts,
                                Scope& scope) {
+  const RedeliveryPolicy& policy = clause ? clause->redelivery : redelivery;
+  const bool outage = passes(exchange, clause, scope);
+  if (outage) clause = nullptr;
   const bool handled = clause && holds(clause->handled, exchange, scope);
   const bool continued = clause && holds(clause->continued, exchange, scope);
-  const RedeliveryPolicy& policy = clause ? clause->redelivery : redelivery;
   // A clause with steps takes precedence over the dead letter channel, as in Camel.
-  const bool buried = dead_letter && !continued && (!clause || !clause->steps);
+  const bool buried = dead_letter && !outage && !continued && (!clause || !clause->steps);
   // "Not found" is a valid reply to the caller, not a fault of the route.
   const bool answered =
       is_not_found(*exchange.error) && exchange.pattern == ExchangePattern::in_out;

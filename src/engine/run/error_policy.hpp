@@ -13,11 +13,11 @@
 #include "observe/counters.hpp"
 #include "observe/stalls.hpp"
 #include "rt/stop_source.hpp"
+#include "spi/outage_rule.hpp"
 
 namespace drom {
 
 class DeadLetterNote;
-class RouteGraph;
 
 // Camel's RedeliveryPolicy.
 struct RedeliveryPolicy {
@@ -49,11 +49,11 @@ class RoutePolicy final : public ErrorPolicy {
   struct Clause {
     std::vector<std::string> exceptions;
     ExpressionPtr on_when, handled, continued, retry_while;
-    bool always_absorbs = false;  // `handled` or `continued` is the constant true
     bool use_original_message = false;
     bool use_original_body = false;
     RedeliveryPolicy redelivery;
     std::unique_ptr<Pipeline> steps;
+    HandlerEffect effect;
   };
   struct DeadLetter {
     Producer* producer = nullptr;  // owned by the engine
@@ -63,6 +63,7 @@ class RoutePolicy final : public ErrorPolicy {
     bool use_original_body = false;
     const RouteGraph* routes = nullptr;  // tells the source of a message
     bool limits_size = false;            // a broker, which can refuse a message for its headers
+    HandlerEffect effect = {};
   };
   struct Tried {
     bool in_vain = false;  // the exchange has still failed, and waits for give_up()
@@ -81,6 +82,8 @@ class RoutePolicy final : public ErrorPolicy {
   async<> give_up(Exchange& exchange, const Clause* clause, int64_t attempts, Scope& scope);
   // True if this policy would absorb the error, by `handled` or as a dead letter.
   bool deals_with(const Exchange& exchange, const Scope& scope) const;
+  // True if it would keep a copy of a message that fails so, or drop it on purpose.
+  bool stores(const Error& error) const;
   // True if a clause needs the message as the route received it.
   bool wants_original() const;
   // True if handling an error can take time.
@@ -94,6 +97,7 @@ class RoutePolicy final : public ErrorPolicy {
 
  private:
   const Clause* match(const Exchange& exchange, const Scope& scope) const;
+  bool passes(const Exchange& exchange, const Clause* clause, const Scope& scope) const;
   async<> exhausted(Exchange& exchange, const Clause* clause, int64_t attempts, Scope& scope);
   async<> send_dead_letter(Exchange& exchange, const DeadLetterNote& note, Scope& scope);
 

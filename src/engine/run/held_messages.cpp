@@ -17,58 +17,46 @@ bool needs_time_limit(const Consumer& consumer) {
   return aware && aware->needs_time_limit();
 }
 
-// Why the source cannot keep the messages of this step unacknowledged; empty if it can.
-std::string obstacle(const HolderFacts& step, const Consumer& consumer) {
-  const size_t window = consumer.traits().unsettled_max;
-  if (window == 0) return "cannot keep waiting messages unacknowledged";
-  if (step.size > window && !step.upstream.splits)
-    return "keeps at most " + std::to_string(window) +
-           " messages unacknowledged, and a group has " + std::to_string(step.size) + " (" +
-           kRaise + ", or make the groups smaller)";
-  if (needs_time_limit(consumer) && !step.timed)
-    return "waits only for groups that end by time (add completionTimeout or maxGroupAge)";
-  return {};
-}
-
 }  // namespace
+
+std::optional<Error> HeldMessages::obstacle(const HolderFacts& step, const Consumer& consumer) {
+  const size_t window = consumer.traits().unsettled_max;
+  const auto because = [](std::string why, std::string cure) {
+    return Error(ErrorKind::config, std::move(why), std::move(cure));
+  };
+  if (window == 0) return because("cannot keep waiting messages unacknowledged", "");
+  if (step.size > window && !step.upstream.splits)
+    return because("keeps at most " + std::to_string(window) +
+                       " messages unacknowledged, and a group has " + std::to_string(step.size),
+                   std::string(kRaise) + ", or make the groups smaller");
+  if (needs_time_limit(consumer) && !step.timed)
+    return because("waits only for groups that end by time", "add `completionTimeout: 1m`");
+  return std::nullopt;
+}
 
 std::unique_ptr<HeldMessages> HeldMessages::make(Services services) {
   const size_t window = services.consumer.traits().unsettled_max;
-  const std::vector<HolderFacts> steps = services.holders.behind(services.route, window > 0);
-  bool holds = !steps.empty();
-  for (const HolderFacts& step : steps) {
-    const std::string cure = step.cure.empty() ? "" : "; " + std::string(step.cure);
-    const auto warn = [&](const std::string& why) {
-      services.log.warn(services.route, "a crash loses the open groups of " + step.name +
-                                            " in route '" + step.route + "'" + why + cure);
-    };
-    const std::string reason = obstacle(step, services.consumer);
-    const bool fits = step.one_group && step.size > 0 && step.size <= window;
-    if (!reason.empty()) {
-      holds = false;
-      warn(": " + services.uri + " " + reason);
-    } else if (step.upstream.stores_keys) {
-      warn(
-          " if it runs inside idempotentConsumer, whose stored keys turn the redelivery away; in a transaction also after a failed group "
-          "(skip duplicates behind the step instead)");
-    } else if (!step.timed && !fits) {
-      warn(" once " + std::to_string(window) + " messages of " + services.uri +
-           " wait in them (let the source wait for completionTimeout or maxGroupAge)");
-    }
-  }
-  if (holds && needs_time_limit(services.consumer) && services.consumer.traits().keyed)
+  if (window == 0 && !services.keeps_messages) return nullptr;
+  const auto [steps, has_queue] = services.holders.held_for(services.route, window > 0);
+  const auto cannot = [&](const HolderFacts& step) {
+    return obstacle(step, services.consumer).has_value();
+  };
+  if ((steps.empty() && !has_queue) || std::ranges::any_of(steps, cannot)) return nullptr;
+  if (!steps.empty() && needs_time_limit(services.consumer) && services.consumer.traits().keyed)
     services.log.warn(
         services.route,
         services.uri +
             " delivers later messages of a key only after the group of the earlier ones has left, so groups can time out incomplete (turn its ordering off, or put a broker in between)");
-  return holds ? std::make_unique<HeldMessages>(std::move(services)) : nullptr;
+  return std::make_unique<HeldMessages>(std::move(services), steps);
 }
 
-HeldMessages::HeldMessages(Services services)
+HeldMessages::HeldMessages(Services services, const std::vector<HolderFacts>& steps)
     : s_(std::move(services)),
       traits_(s_.consumer.traits()),
       aware_(interface_of<HoldAware>(s_.consumer)),
-      alarm_(s_.clock.make_alarm()) {
+      alarm_(s_.clock.make_alarm()),
+      has_groups_(!steps.empty()),
+      may_acknowledge_(std::ranges::any_of(steps, &HolderFacts::may_acknowledge)) {
   s_.holders.sources.push_back(this);
 }
 
@@ -89,6 +77,7 @@ void HeldMessages::admit(Batch& batch) {
 void HeldMessages::ended(uint64_t number) {
   const Entry& entry = entries_.at(number);
   has_failures_ = has_failures_ || entry.hold->error();
+  in_place_.ring_all();
   if (!entry.receipt) return;
   if (ready_.empty()) wake();
   ready_.push_back(number);
@@ -129,11 +118,38 @@ bool HeldMessages::park(Receipt& receipt) {
   return true;
 }
 
+void HeldMessages::conclude(const Entry& entry, Receipt& receipt, Sequels& sequels) {
+  if (const Error* const error = entry.hold->error()) {
+    const bool innocent = entry.follows_failure || error->kind == ErrorKind::cancelled;
+    receipt.outcome = innocent ? Outcome::released : Outcome::failed;
+    receipt.exchange.fail(*error);
+  }
+  for (AckHold::Sequel& sequel : entry.hold->take_sequels())
+    sequels.emplace_back(std::move(sequel), !entry.hold->error());
+  entry.hold->settle(receipt.outcome == Outcome::done);
+}
+
+async<> HeldMessages::wait_in_place(std::vector<Receipt>& receipts) {
+  Sequels sequels;
+  for (Receipt& receipt : receipts) {
+    const std::shared_ptr<AckHold> hold = attached<AckHold>(receipt.exchange);
+    if (!hold) continue;
+    hold->release();
+    if (receipt.outcome == Outcome::released && hold->claimed()) hold->fail(returned_error());
+    while (hold->claimed() && !hold->error() && receipt.outcome == Outcome::done) {
+      co_await in_place_.wait(s_.clock, kReviewEvery);
+      if (stopping_ && !s_.holders.works_for(this) && hold->claimed()) hold->fail(returned_error());
+    }
+    conclude(entries_.extract(hold->number()).mapped(), receipt, sequels);
+  }
+  for (const auto& [sequel, acknowledged] : sequels) co_await sequel(acknowledged);
+}
+
 async<> HeldMessages::swap(std::vector<Receipt>& receipts) {
   const bool was_empty = parked_ == 0;
   const bool arrived = !receipts.empty();
   take_out(receipts, [this](Receipt& receipt) { return park(receipt); });
-  std::vector<AckHold::Undo> undos;
+  Sequels sequels;
   std::ranges::sort(ready_);
   for (const uint64_t number : std::exchange(ready_, {})) {
     const auto node = entries_.extract(number);
@@ -142,16 +158,10 @@ async<> HeldMessages::swap(std::vector<Receipt>& receipts) {
     Receipt& receipt = receipts.emplace_back(std::move(*entry.receipt));
     --parked_;
     full_since_ = SteadyTime::max();
-    if (const Error* const error = entry.hold->error()) {
-      const bool innocent = entry.follows_failure || error->kind == ErrorKind::cancelled;
-      receipt.outcome = innocent ? Outcome::released : Outcome::failed;
-      receipt.exchange.fail(*error);
-      std::ranges::move(entry.hold->take_undos(), std::back_inserter(undos));
-    }
-    entry.hold->settle(receipt.outcome == Outcome::done);
+    conclude(entry, receipt, sequels);
   }
   if (arrived && parked_ > 0 && (was_empty || full())) wake();
-  for (const AckHold::Undo& undo : undos) co_await undo();
+  for (const auto& [sequel, acknowledged] : sequels) co_await sequel(acknowledged);
 }
 
 async<> HeldMessages::wait() {
@@ -177,7 +187,7 @@ void HeldMessages::review(bool idle) {
     return_revoked();
   }
   const bool blocked = full() || (parked_ > 0 && aware_ && aware_->stalled());
-  if (!blocked || !idle || !ready_.empty()) return;
+  if (!blocked || !idle || !ready_.empty() || !has_groups_) return;
   const auto warn_once = [this](bool& warned, const char* consequence) {
     if (std::exchange(warned, true)) return;
     s_.log.warn(s_.route, s_.uri + " delivers no more while " + std::to_string(parked_) +
@@ -189,7 +199,7 @@ void HeldMessages::review(bool idle) {
       warn_once(warned_of_wait_, "groups can time out before their other messages arrive");
     return;
   }
-  warn_once(warned_of_loss_, "the oldest are acknowledged early, and a crash loses them");
+  if (!may_acknowledge_) return warn_once(warned_of_stall_, "no group can complete");
   for (const auto& [number, entry] : entries_) {
     if (ready_.size() > parked_ / kReliefPart) break;
     if (entry.receipt) ready_.push_back(number);

@@ -79,9 +79,27 @@ std::string RouteLoop::left_work() const {
   return due.failing_since == kNotWaiting ? "" : due.last_error;
 }
 
+const Result<void>& RouteLoop::drained(uint64_t number) {
+  if (std::exchange(drained_number_, number) != number)
+    drained_ = Error(ErrorKind::transient, "it has not answered");
+  if (!drained_ && drained_.error().retryable() && is_open_ && !std::exchange(asks_drained_, true))
+    s_.tasks.spawn(runner_.id(), ask_drained(number));
+  return drained_;
+}
+
+async<> RouteLoop::ask_drained(uint64_t number) {
+  Result<void> answer;
+  if (auto* const source = interface_of<KnowsDueWork>(*consumer_))
+    answer = co_await source->confirm_drained();
+  if (number == drained_number_) drained_ = std::move(answer);
+  asks_drained_ = false;
+  changed_->ring();
+}
+
 void RouteLoop::stop() {
   stopping_ = true;
   consumer_->stop();
+  if (held_) held_->stop();
   changed_->ring();
 }
 
@@ -111,8 +129,10 @@ async<> RouteLoop::run() {
     const bool opened = co_await open_consumer();
     if (!opened) continue;
     if (stopping_) consumer_->stop();  // open() has reset a stop() that arrived meanwhile
+    is_open_ = true;
     co_await poll_until_stopped();
-    while (in_flight() > 0) co_await changed_->wait(milliseconds::max());
+    is_open_ = false;
+    while (in_flight() > 0 || asks_drained_) co_await changed_->wait(milliseconds::max());
     if (held_) co_await return_held();
     co_await consumer_->close();
     if (!stopping_) co_await backoff();

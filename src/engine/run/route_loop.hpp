@@ -60,6 +60,10 @@ class RouteLoop {
   bool awaits_source() const;
   // Why work waits in the source that it cannot deliver, such as an unreadable file; else empty.
   std::string left_work() const;
+  // True while a message waits for a group or a queue that ends without further input.
+  bool awaits_copies() const { return held_ && held_->moves(); }
+  // The source's answer to the question `number` whether it is drained. The first call asks it.
+  const Result<void>& drained(uint64_t number);
   const std::string& route_id() const { return runner_.id(); }
   // Whether the exchange, or the one that it is a copy of, came from a recent poll.
   bool delivered(const Exchange& exchange) const;
@@ -76,6 +80,7 @@ class RouteLoop {
 
   async<> poll_until_stopped();
   async<> await_quiet();
+  async<> ask_drained(uint64_t number);
   void note_success();
   void note_failure(const std::string& what, const Error& error);
   async<bool> open_consumer();
@@ -113,6 +118,9 @@ class RouteLoop {
   std::shared_ptr<void> watched_;  // by the rule for stalls, while it runs
   RoutePlan plan_;
   bool stopping_ = false;
+  bool is_open_ = false, asks_drained_ = false;
+  uint64_t drained_number_ = 0;
+  Result<void> drained_;
   bool done_ = false;
   int failures_ = 0;              // opens and polls in a row that failed
   bool poll_failed_ = false;      // and no read has worked since

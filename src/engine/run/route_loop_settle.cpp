@@ -13,7 +13,7 @@ void fail_interrupted(std::vector<Receipt>& receipts, std::string_view route, Lo
     if (receipt.outcome != Outcome::released || !exchange.error_exhausted || !exchange.failed())
       continue;
     receipt.outcome = Outcome::failed;
-    if (exchange.pattern == ExchangePattern::in_only)
+    if (exchange.pattern == ExchangePattern::in_only && !exchange.redeliverable)
       log_about(exchange, log)
           ->error(route, "a message in memory is lost: " + exchange.error->what);
   }
@@ -65,12 +65,13 @@ async<bool> RouteLoop::settle(std::vector<Receipt> receipts) {
   const uint64_t serial = receipts.empty() ? 0 : receipts.front().exchange.serial;
   const Activity settling(runner_.stalls(),
                           {Activity::Kind::acknowledgement, serial, runner_.id(), {}, uri_}, now);
+  if (held_ && !held_->has_window()) co_await held_->wait_in_place(receipts);
   if (s_.transactions && s_.transactions->keeper) co_await s_.transactions->keeper->end(receipts);
   const size_t count = receipts.size();
   const bool done = std::ranges::all_of(
       receipts, [](const Receipt& receipt) { return receipt.outcome == Outcome::done; });
   if (traits_.internal && s_.stop.stopping()) fail_interrupted(receipts, runner_.id(), s_.log);
-  if (held_) co_await held_->swap(receipts);
+  if (held_ && held_->has_window()) co_await held_->swap(receipts);
   RouteCounters& counters = runner_.counters();
   const uint64_t completed = counters.completed;
   std::vector<Error> at_destinations;

@@ -75,6 +75,12 @@ RoutePlan RouteRunner::plan(const ConsumerTraits& source, bool limit_written) {
   return plan_route(all, source, limit_written);
 }
 
+bool RouteRunner::relays_sends() const {
+  const auto& routes = RouteGraph::of(context_).routes();
+  const auto route = routes.find(id_);
+  return route != routes.end() && route->second.relays_sends;
+}
+
 bool RouteRunner::stays_in_database() const {
   const RouteGraph& graph = RouteGraph::of(context_);
   const auto route = graph.routes().find(id_);
@@ -130,7 +136,10 @@ void RouteRunner::begin(Batch& batch) {
       if (exchange.from_route != &id_) enter_frame(exchange, scope(), id_);
       origins_->begin(exchange, context_.env());
     }
-  for (Exchange& exchange : batch) exchange.from_route = &id_;
+  for (Exchange& exchange : batch) {
+    exchange.from_route = &id_;
+    exchange.redeliverable |= keeps_messages_;
+  }
   // Clear redelivery headers that a step of the sending route has left.
   for (Exchange& exchange : batch)
     if (!exchange.message.headers.empty()) forget_redelivery(exchange);

@@ -38,6 +38,9 @@ class RouteRunner final : public RouteEntry {
   bool pipelines() const { return completions_.empty() && pipeline_->pipelines(); }
   // The steps are plain, but have a script that can need a child process.
   void set_waits_for_scripts() { waits_for_scripts_ = true; }
+  bool relays_sends() const;
+  bool keeps_messages() const { return keeps_messages_; }
+  void set_keeps_messages() { keeps_messages_ = true; }
 
   // True if messages can go to different destinations (spi/destinations.hpp).
   void set_chooses_destinations() { chooses_destinations_ = true; }
@@ -102,6 +105,7 @@ class RouteRunner final : public RouteEntry {
   Probe* probe_ = nullptr;
   AttemptHeader attempt_header_;
   bool waits_for_scripts_ = false;
+  bool keeps_messages_ = false;
   bool chooses_destinations_ = false;
   bool keeps_original_ = false;
   bool keeps_arrivals_ = false;

@@ -95,7 +95,7 @@ async<> RouteSet::run(Route& route) {
 void RouteSet::make_loop(Route& route) {
   LoopServices services = s_;
   services.limit_written = route.limit_written;
-  if (route.internal()) services.intake = nullptr;
+  if (route.internal() || route.runner->relays_sends()) services.intake = nullptr;
   services.fatal = [this, &route](const Error& error) { refuse(route, error); };
   services.source_known = [this, &route] {
     if (route.phase == Phase::opening) enter(route, Phase::running);
@@ -107,8 +107,9 @@ void RouteSet::make_loop(Route& route) {
   };
   auto lent = std::make_unique<LentConsumer>(*route.consumer);
   route.lent = lent.get();
-  std::unique_ptr<HeldMessages> held = HeldMessages::make(
-      {holders_, *route.consumer, s_.clock, s_.log, route.runner->id(), route.uri});
+  std::unique_ptr<HeldMessages> held =
+      HeldMessages::make({holders_, *route.consumer, s_.clock, s_.log, route.runner->id(),
+                          route.uri, route.runner->keeps_messages()});
   route.loop = std::make_unique<RouteLoop>(std::move(services), *route.runner, std::move(lent),
                                            route.uri, std::move(held));
   if (!s_.stop.stopping()) route.runner->counters().state = RouteState::starting;
@@ -241,6 +242,7 @@ async<bool> RouteSet::drain() {
     if (state != RouteState::off) state = RouteState::stopped;
   }
   s_.stop.stop();
+  holders_.engine_stops = true;
   changed_.ring_all();
   // External sources stop first. Internal queues follow in rounds, because the work of one queue
   // can fill another whose loop has ended.
@@ -350,8 +352,15 @@ void RouteSet::add_progress(RunProgress& sum) const {
     if (one.source_error.empty()) one.source_error = counters.trouble;
     if (!route->looping()) continue;
     sum.in_flight += route->loop->in_flight();
+    sum.in_flight += route->loop->awaits_copies() ? 1 : 0;
     sum.awaits_source |= route->loop->awaits_source();
     if (sum.left.empty()) sum.left = route->loop->left_work();
+    // The sends that transactions have stored belong to the messages that the run has taken.
+    if (sum.question == 0 || (sum.has_taken_all && !route->runner->relays_sends())) continue;
+    const Result<void>& drained = route->loop->drained(sum.question);
+    if (drained) continue;
+    std::string& note = drained.error().retryable() ? sum.unconfirmed : sum.undone;
+    note = route->uri + ": " + drained.error().what;
   }
 }
 

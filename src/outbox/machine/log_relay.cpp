@@ -169,6 +169,7 @@ void LogRelay::put_back(uint64_t seq, Entry& e) {
 
 void LogRelay::fail(uint64_t seq, Entry& e, relay::Settled settled, SteadyTime now) {
   if (waits_in_place(settled, now)) return put_back(seq, e);
+  settled.holds_key = settled.holds_key && !e.row.key.empty();
   const RowVerdict verdict = judge(settled, 0, e.row.age, policy_, target_, now);
   if (settled.unreachable()) {
     // The target is unreachable, which is not the row's fault. Keep the row and pause all delivery.

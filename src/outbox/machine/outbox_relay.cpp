@@ -203,6 +203,8 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
 
 void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
   const bool probe = !target_.paused(now);
+  settled.holds_key = policy_.ordering == Ordering::total ||
+                      (policy_.ordering == Ordering::key && settled.holds_key && !row.key.empty());
   RowVerdict verdict = judge(settled, row.attempts, row.age, policy_, target_, now);
   if (settled.unreachable()) {
     // All rows pause. Only the probes of a lasting outage are marked, so that the table shows why.

@@ -19,10 +19,11 @@ relay::Settled relay::Settled::failure(int64_t id, const Error& error) {
 
 RowVerdict judge(const relay::Settled& settled, int attempts, milliseconds age,
                  const RetryPolicy& policy, TargetWatch& target, SteadyTime now) {
-  if (settled.kills) {
-    const bool skips = policy.on_exhausted == OnExhausted::skip;
-    return {.next = skips ? RowVerdict::Next::dead : RowVerdict::Next::parked};
-  }
+  const bool parks =
+      policy.on_exhausted == OnExhausted::block ||
+      (policy.on_exhausted == OnExhausted::park && (policy.parks_all || settled.holds_key));
+  const RowVerdict given_up{.next = parks ? RowVerdict::Next::parked : RowVerdict::Next::dead};
+  if (settled.kills) return given_up;
   Error error(settled.kind, "");
   error.type = settled.type;
   error.reason = settled.reason;
@@ -41,8 +42,7 @@ RowVerdict judge(const relay::Settled& settled, int attempts, milliseconds age,
   const Verdict verdict = judge(error, row, rules, target, now, settled.dice);
   if (!verdict.give_up || policy.on_exhausted == OnExhausted::block)
     return {.counts = verdict.counts, .delay = verdict.delay, .awaits = verdict.awaits};
-  const bool parks = policy.on_exhausted == OnExhausted::park;
-  return {.next = parks ? RowVerdict::Next::parked : RowVerdict::Next::dead};
+  return given_up;
 }
 
 }  // namespace drom

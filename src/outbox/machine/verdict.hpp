@@ -24,6 +24,7 @@ struct RetryPolicy {
   milliseconds age_max = milliseconds::max();
   Backoff retry;
   OnExhausted on_exhausted = OnExhausted::skip;
+  bool parks_all = true;  // false: a row for which no other one waits is dead
 };
 
 namespace relay {
@@ -43,6 +44,7 @@ struct Settled {
   bool kills = false;  // the row was not tried, because it has killed the process too often
   std::shared_ptr<Destination> destination{};
   ErrorReason reason = ErrorReason::none;
+  bool holds_key = true;  // false: no later row has to wait for it
 
   static Settled failure(int64_t id, const Error& error);
   // True if all rows must wait.

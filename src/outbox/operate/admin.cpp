@@ -175,6 +175,13 @@ Object summary_of(const Status& status) {
   return out;
 }
 
+Result<void> is_drained(const Result<Backlog>& backlog) {
+  if (!backlog) return Error(ErrorKind::transient, backlog.error().what);
+  if (backlog->due > 0) return Error(ErrorKind::transient, "events are due");
+  if (backlog->unsent == 0) return {};
+  return Error(ErrorKind::rejected, "events wait for a retry or for an operator");
+}
+
 async<Result<Backlog>> backlog(sql::Database& database, TableShape shape) {
   Result<std::vector<sql::Rows>> results =
       co_await run_all_by_index(database, backlog_commands(Syntax::of(database.dialect()), shape));

@@ -34,6 +34,9 @@ struct Backlog {
   std::optional<milliseconds> oldest_unsent;
 };
 
+// The answer of KnowsDueWork::confirm_drained() for a table with this backlog.
+Result<void> is_drained(const Result<Backlog>& backlog);
+
 struct Status {
   std::map<std::string, int64_t> counts;  // by state; states without rows may be missing
   int64_t count(const std::string& state) const {

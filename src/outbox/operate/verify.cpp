@@ -46,6 +46,8 @@ class Verifier {
     }
     shape_ = std::move(*shape);
     add(Level::ok, "table", "table " + shape_.table + " has the columns that are needed");
+    const Result<void> safe = co_await refuse_unsafe_table(database_, shape_);
+    if (!safe) add(Level::error, "table", safe.error().what, safe.error().hint);
     const std::vector<Error> warnings = co_await table_warnings(database_, shape_);
     for (const Error& warning : warnings) add(Level::warning, "table", warning.what, warning.hint);
     for (auto check : {&Verifier::indexes, &Verifier::leases, &Verifier::states, &Verifier::lag,

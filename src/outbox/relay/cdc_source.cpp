@@ -251,7 +251,7 @@ class CdcSource final : public LogSource {
       if (done) watch_.slot_created();
       co_return done;
     }
-    co_return co_await open_stream(database_, slot_, cdc_.slot, cdc_.publication,
+    co_return co_await open_stream(database_, clock_, slot_, cdc_.slot, cdc_.publication,
                                    sql::WalContent::inserts, stream_);
   }
 

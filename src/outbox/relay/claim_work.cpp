@@ -55,15 +55,12 @@ class ClaimWork {
     resource_ = *prefix + shape_.table;
     r_.crashes.set_prefix(*prefix);
     if (r_.options.foreign) {
-      const Result<bool> returns = co_await numbers_can_return();
-      if (!returns) co_return returns.error();
-      numbers_return_ = *returns;
+      const Result<void> safe = co_await check_foreign_table();
+      if (!safe) co_return safe;
     }
     const bool first = !std::exchange(opened_before_, true);
     if (first && r_.options.foreign) {
-      std::vector<Error> warnings = co_await table_warnings(r_.database, shape_);
-      if (shape_.counts_events() && r_.options.standbys_min == 0)
-        warnings.push_back(counter_warning(r_.database.dialect(), shape_));
+      const std::vector<Error> warnings = co_await table_warnings(r_.database, shape_);
       for (const Error& warning : warnings) r_.log.warn(r_.options.uri, warning.message());
     } else if (first && !r_.options.is_queue && !r_.options.other_log) {
       unread_ = co_await unread_tables(r_, r_.options.table);
@@ -149,6 +146,13 @@ class ClaimWork {
   bool leased() const { return r_.machine().lease_valid(r_.clock.steady()); }
 
   // A relay without buckets leaves the counting to the others.
+  async<Result<void>> confirm_drained() {
+    GivenUp lost;
+    async<Result<Backlog>> count =
+        tenants_ ? tenants_->backlog(lost) : backlog(r_.database, shape_);
+    const Result<Backlog> found = co_await std::move(count);
+    co_return is_drained(found);
+  }
   async<Result<milliseconds>> sample() {
     if (r_.machine().held_buckets() == 0) {
       keep(Backlog());
@@ -183,20 +187,39 @@ class ClaimWork {
             .sent = r_.options.sent,
             .lease = r_.options.policy.lease,
             .retention = r_.options.retention,
-            .changed_row = r_.options.changed_row,
+            .changed_row = changed_row(),
             .warn = [this](const std::string& text) { r_.log.warn(r_.options.uri, text); },
             .time = &time_};
   }
 
   // The application can delete the rows that the relay has marked.
-  async<Result<bool>> numbers_can_return() {
-    if (r_.options.sent != SentPolicy::mark || r_.options.retention.count() > 0) co_return true;
+  async<Result<void>> check_foreign_table() {
+    const Result<void> safe = co_await refuse_unsafe_table(r_.database, shape_);
+    if (!safe) co_return safe;
+    numbers_return_ = r_.options.sent != SentPolicy::mark || r_.options.retention.count() > 0;
     const auto& query = Syntax::of(r_.database.dialect()).catalog.reuses_numbers;
-    if (!query) co_return false;
+    if (!query) co_return Result<void>();
     List table{Value(sql::TableName(shape_.table, '"').name)};
-    const Result<sql::Rows> found = co_await r_.database.execute(query(), std::move(table));
-    if (!found) co_return found.error();
-    co_return !found->rows.empty();
+    const Result<sql::Rows> reuses = co_await r_.database.execute(query(), std::move(table));
+    if (!reuses) co_return reuses.error();
+    if (reuses->rows.empty()) co_return Result<void>();
+    numbers_return_ = true;
+    const auto& needs_ids = r_.options.needs_unique_ids;
+    if (!shape_.counts_events() || !needs_ids || !needs_ids()) co_return Result<void>();
+    co_return Error(
+        ErrorKind::config,
+        "table " + shape_.table +
+            " gives the id of a deleted row to the next one, so an inbox would drop a new event",
+        "declare its id with AUTOINCREMENT, or name a column of UUIDs as idColumn; "
+        "writing the counter as idColumn accepts the risk");
+  }
+
+  // Only the route's own write can change a row without making it a corrected event.
+  ChangedRow changed_row() const {
+    const auto& writes = r_.options.route_writes;
+    const bool is_corrected = r_.options.changed_row == ChangedRow::compare && r_.options.foreign &&
+                              writes && !writes(shape_.table);
+    return is_corrected ? ChangedRow::other : r_.options.changed_row;
   }
 
   Result<Exchange> restore_own(RelayRow row) {

@@ -9,6 +9,7 @@
 //   leased()                                           whether rows may be sent now
 //   copy_done(receipts)                                log only: to the subscribers
 //   trouble(), due_work()                              log only: see LogSource
+//   confirm_drained()                                  as in KnowsDueWork
 //   sample(), describe(stats)                          metrics; sample() returns the next delay
 #pragma once
 
@@ -75,6 +76,7 @@ class RelayDriver final : public RelayConsumer, public HoldAware, public KnowsDu
     if constexpr (Work::kReadsLog) return work_.due_work().with(r_.monitor.due_work());
     return r_.monitor.due_work();
   }
+  async<Result<void>> confirm_drained() override { return work_.confirm_drained(); }
   ConsumerTraits traits() const override {
     ConsumerTraits traits;
     traits.in_flight_max = r_.options.in_flight_max;
@@ -279,7 +281,7 @@ class RelayDriver final : public RelayConsumer, public HoldAware, public KnowsDu
                                       : work_.restore(std::move(row));
       if (exchange) {
         exchange->delivery = kTag | static_cast<uint64_t>(ticket);
-        exchange->kept = true;
+        exchange->kept = exchange->relayed = true;
         if (Work::kReadsLog && r_.options.in_log_order) {
           // The machine keeps the order of the key, so the engine must not wait for it.
           std::string own = std::exchange(exchange->key, {});

@@ -78,6 +78,8 @@ class LogSource {
   virtual const Error* trouble() const { return nullptr; }
   // What waits in it, although rows are read.
   virtual DueWork due_work() const { return {}; }
+  // As in KnowsDueWork, for a log whose backlog the relay cannot count.
+  virtual async<Result<void>> confirm_drained() { co_return Result<void>(); }
 };
 
 std::unique_ptr<LogSource> make_log_tables(sql::Database& database, Clock& clock, Log& log,

@@ -183,6 +183,14 @@ class LogWork {
   }
 
   // A relay on standby leaves the counting to the leader.
+  // The table itself has the rows that have failed.
+  async<Result<void>> confirm_drained() {
+    if (!source_) co_return Error(ErrorKind::transient, "it is not open");
+    const Result<void> read = co_await source_->confirm_drained();
+    if (!read) co_return read;
+    const Result<Backlog> held = co_await backlog(r_.database, own_shape(r_.options.table));
+    co_return is_drained(held);
+  }
   async<Result<milliseconds>> sample() {
     if (r_.machine().leads(r_.clock.steady()) && !r_.options.other_log) {
       Result<std::optional<LogStatus>> found =

@@ -69,6 +69,9 @@ struct OutboxOptions {
   TenantOptions tenants;
   std::string fair_by;  // a header; see bursts.hpp
   ChangedRow changed_row = ChangedRow::compare;
+  // Facts about the relay's route, which are known from the start on. Null: the user has decided.
+  std::function<bool(const std::string& table)> route_writes;
+  std::function<bool()> needs_unique_ids;
   std::optional<bool> json_as_text;  // the payload of a json column; unset: not configured
   SentPolicy sent = SentPolicy::mark;
   milliseconds retention{0};

@@ -27,6 +27,9 @@ class SubscriberConsumer final : public ForwardingConsumer, public HoldAware, pu
   DueWork due_work() const override {
     return interface_of<KnowsDueWork>(*inner_)->due_work().with(distributor_->due_work());
   }
+  async<Result<void>> confirm_drained() override {
+    return interface_of<KnowsDueWork>(*inner_)->confirm_drained();
+  }
   bool needs_time_limit() const override { return true; }
   async<Result<void>> open() override {
     Result<void> opened;

@@ -4,6 +4,7 @@
 
 #include "base/error_reason.hpp"
 #include "outbox/table/log_sql.hpp"
+#include "outbox/table/visible_commits.hpp"
 #include "sql/tokens.hpp"
 
 namespace drom::outbox {
@@ -295,8 +296,8 @@ async<Result<void>> drop_slot(sql::Database& database, sql::Command guard, std::
       {sql::Command{"SELECT pg_drop_replication_slot($1::name)::text", {std::move(slot)}}});
 }
 
-async<Result<void>> open_stream(sql::Database& database, SlotReader& reader, std::string slot,
-                                std::string publication, sql::WalContent content,
+async<Result<void>> open_stream(sql::Database& database, Clock& clock, SlotReader& reader,
+                                std::string slot, std::string publication, sql::WalContent content,
                                 std::unique_ptr<sql::ReplicationStream>& out) {
   Result<std::unique_ptr<sql::ReplicationStream>> stream = co_await database.replicate();
   if (!stream) co_return stream.error();
@@ -305,7 +306,7 @@ async<Result<void>> open_stream(sql::Database& database, SlotReader& reader, std
   const Result<std::optional<SlotState>> held = co_await slot_state(database, std::move(slot));
   if (!held) co_return held.error();
   done = reader.opened(*held);
-  if (done) out = std::move(*stream);
+  if (done) out = only_visible_commits(std::move(*stream), database, clock);
   co_return done;
 }
 

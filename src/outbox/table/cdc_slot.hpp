@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "drom/rt/clock.hpp"
 #include "drom/rt/log.hpp"
 #include "drom/sql/database.hpp"
 #include "outbox/machine/slot_reader.hpp"
@@ -72,8 +73,8 @@ async<Result<void>> end_reader(sql::Database& database, Log& log, std::string ur
 async<Result<void>> drop_slot(sql::Database& database, sql::Command guard, std::string slot);
 
 // Starts the stream that `reader` has planned, sets `out`, and tells `reader`.
-async<Result<void>> open_stream(sql::Database& database, SlotReader& reader, std::string slot,
-                                std::string publication, sql::WalContent content,
+async<Result<void>> open_stream(sql::Database& database, Clock& clock, SlotReader& reader,
+                                std::string slot, std::string publication, sql::WalContent content,
                                 std::unique_ptr<sql::ReplicationStream>& out);
 
 }  // namespace drom::outbox

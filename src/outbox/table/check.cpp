@@ -282,23 +282,30 @@ async<Result<TableShape>> with_number_flag(sql::Database& database, TableShape s
   co_return shape;
 }
 
-async<std::optional<Error>> flag_warning(sql::Database& database, const TableShape& shape) {
+async<Result<void>> refuse_flags(sql::Database& database, const TableShape& shape) {
   if (!shape.sent ||
       (shape.sent.kind != ColumnKind::integer && shape.sent.kind != ColumnKind::unknown))
-    co_return std::nullopt;
+    co_return Result<void>();
   const Syntax& syntax = Syntax::of(database.dialect());
   std::string text = "SELECT " + text_sql(syntax, shape.sent, "t") + " FROM " + shape.sql_table +
                      " AS t" + syntax.any_order() + syntax.limit(100);
   const Result<sql::Rows> sample = co_await database.execute(std::move(text), List());
+  if (!sample) co_return sample.error();
   const auto is_flag = [](const List& row) {
     return sql::is_one_of(row.at(0).to_text(), "0 1 false true n y");
   };
-  if (!sample || std::ranges::none_of(sample->rows, is_flag)) co_return std::nullopt;
+  List names{shape.sql_table, shape.sent.name};
+  const Result<sql::Rows> defaults =
+      co_await database.execute(OutboxSql::of(syntax).has_default(), std::move(names));
+  if (!defaults) co_return defaults.error();
+  if (defaults->rows.empty() && std::ranges::none_of(sample->rows, is_flag))
+    co_return Result<void>();
   co_return Error(
       ErrorKind::config,
       "sentColumn " + shape.sent.name +
-          " holds flags but is no Boolean, so every row in which it is not null counts as sent",
-      "name its values, as in statusColumn=" + shape.sent.name + "&dueValues=0&sentValue=1");
+          " holds flags or has a default, so rows would count as sent that have never left",
+      "name its values in its place, as in statusColumn=" + shape.sent.name +
+          "&dueValues=0&sentValue=1");
 }
 
 // Runs an empty read to check that the statements fit the table.
@@ -372,9 +379,14 @@ async<std::vector<Error>> table_warnings(sql::Database& database, TableShape sha
   std::vector<Error> out = co_await order_warnings(database, shape);
   std::optional<Error> zone = co_await zone_warning(database, shape);
   if (zone) out.push_back(std::move(*zone));
-  std::optional<Error> flag = co_await flag_warning(database, shape);
-  if (flag) out.push_back(std::move(*flag));
   co_return out;
+}
+
+async<Result<void>> refuse_unsafe_table(sql::Database& database, TableShape shape) {
+  if (!shape.foreign()) co_return Result<void>();
+  const Result<void> ordered = require_order(Syntax::of(database.dialect()), shape);
+  if (!ordered) co_return ordered;
+  co_return co_await refuse_flags(database, shape);
 }
 
 async<Result<bool>> was_altered(sql::Database& database, TableShape shape) {

@@ -17,6 +17,9 @@ async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shap
 async<std::vector<Error>> table_warnings(sql::Database& database, TableShape shape);
 // Whether the table has other columns, or kinds of them, than when `shape` was resolved.
 async<Result<bool>> was_altered(sql::Database& database, TableShape shape);
+// Fails if a relay would skip rows of this table, or mix up the order that its route asks for.
+async<Result<void>> refuse_unsafe_table(sql::Database& database, TableShape shape);
+
 // For a shape that counts_events().
 Error counter_warning(sql::Dialect dialect, const TableShape& shape);
 

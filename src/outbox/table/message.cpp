@@ -294,6 +294,8 @@ relay::Settled settled_row(int64_t id, const Receipt& receipt, uint64_t dice) {
   if (receipt.outcome != Outcome::done)
     out.event = receipt.exchange.message.headers.text("outbox.eventId");
   out.dice = dice;
+  out.holds_key =
+      receipt.outcome != Outcome::failed || !receipt.exchange.properties.find(kHoldsNoKey);
   if (receipt.outcome == Outcome::failed) out.fate = relay::Fate::failed;
   if (receipt.outcome == Outcome::done) out.fate = relay::Fate::done;
   return out;

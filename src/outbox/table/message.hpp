@@ -17,6 +17,10 @@ struct OwnTenant;
 
 namespace drom::outbox {
 
+// A property of a failed event whose key only orders the sends to one endpoint. One bad mail must not
+// stop that endpoint.
+inline constexpr std::string_view kHoldsNoKey = "drom.holdsNoKey";
+
 // A header of a message whose row has headers of an HTTP caller, but no envelope.
 inline constexpr std::string_view kWithoutEnvelope = "drom.withoutEnvelope";
 

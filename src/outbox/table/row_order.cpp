@@ -60,21 +60,24 @@ async<Result<TableShape>> choose_order(sql::Database& database, TableShape shape
   co_return shape;
 }
 
+Result<void> require_order(const Syntax& syntax, const TableShape& shape) {
+  if (!shape.by_name() || shape.created || shape.ordering == Ordering::none) return {};
+  const bool debezium = shape.format == TableFormat::debezium;
+  return Error(
+      ErrorKind::config,
+      "table " + shape.table +
+          " has neither a counter nor a time that orders its rows, so the events of one key "
+          "could overtake each other",
+      std::string("name a column with the time of creation (") +
+          (debezium ? "table.field.event.timestamp" : "createdColumn") +
+          "), accept any order with ordering=none, or add a counter: " +
+          OutboxSql::of(syntax).add_counter(shape.sql_table, syntax.quoted("seq")));
+}
+
 async<std::vector<Error>> order_warnings(sql::Database& database, TableShape shape) {
   std::vector<Error> out;
   if (!shape.by_name()) co_return out;
   const Syntax& syntax = Syntax::of(database.dialect());
-  const bool debezium = shape.format == TableFormat::debezium;
-  if (!shape.created && shape.ordering != Ordering::none)
-    out.emplace_back(
-        ErrorKind::config,
-        "table " + shape.table +
-            " has neither a counter nor a time that orders its rows, so events can overtake each "
-            "other, also those of one key",
-        std::string("name a column with the time of creation (") +
-            (debezium ? "table.field.event.timestamp" : "createdColumn") +
-            "), set ordering=none, or add a counter: " +
-            OutboxSql::of(syntax).add_counter(shape.sql_table, syntax.quoted("seq")));
   const auto indexes = co_await read_indexes(database, shape.sql_table);
   const auto is_key = [&](const sql::CatalogIndex& index) {
     return index.first_column == shape.event_id.name && index.unique_column && !index.partial;

@@ -20,4 +20,7 @@ bool orders_due_rows(const TableShape& shape, const sql::CatalogIndex& index);
 // What the table cannot guarantee: an order, or that an id names one row.
 async<std::vector<Error>> order_warnings(sql::Database& database, TableShape shape);
 
+// Fails if nothing orders the rows, although the route asks for an order.
+Result<void> require_order(const Syntax& syntax, const TableShape& shape);
+
 }  // namespace drom::outbox

@@ -39,8 +39,8 @@ ErrorKind kind_of(int code) {
 
 // What the name or the size of a file can cause.
 bool is_of_bad_file(int code) {
-  return std::ranges::count(std::array{ENOENT, EEXIST, ENOTDIR, EISDIR, ENOTEMPTY, ENAMETOOLONG,
-                                       ELOOP, EINVAL, EILSEQ, EFBIG, EXDEV},
+  return std::ranges::count(std::array{ENOENT, EEXIST, ENOTDIR, ENOTEMPTY, ENAMETOOLONG, ELOOP,
+                                       EINVAL, EILSEQ, EFBIG, EXDEV},
                             code) > 0;
 }
 

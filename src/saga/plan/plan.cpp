@@ -7,6 +7,7 @@
 #include "saga/run/signals.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/load/final_unit.hpp"
+#include "spi/load/send_targets.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/places.hpp"
@@ -443,7 +444,8 @@ class Reader {
     context_.begin_unit(rule.local ? BuildContext::Unit::own : BuildContext::Unit::none);
     context_.joins(node_.store.database().name(), where);
     bool& captures = FinalUnit::of(context_).captures;
-    const bool outer = std::exchange(captures, !rule.local || node_.store.database().sends());
+    const bool outer = std::exchange(captures, !rule.local || SendTargets::of(context_).keeps_sends(
+                                                                  node_.store.database().name()));
     const size_t first_call = RouteGraph::of(context_).next_call();
     const std::string role = place.substr(place.rfind('/') + 1);
     const Places::Branch branch(context_, role == "action" ? "" : role);

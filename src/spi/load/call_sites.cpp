@@ -104,7 +104,7 @@ CallSites::Reach CallSites::reach(Range range, bool ends_at_stores) const {
 }
 
 CallSites::Receivers CallSites::of_route(const std::string& id) {
-  constexpr unsigned kAny = 1, kMessageIds = 2, kThirdParty = 4, kOutbox = 8;
+  constexpr unsigned kAny = 1, kMessageIds = 2, kThirdParty = 4, kOutbox = 8, kWrittenOutbox = 16;
   const auto receiver_of = [this](size_t send) {
     Producer* const producer = graph_.calls()[send].producer;
     return producer ? interface_of<Receiver>(*producer) : nullptr;
@@ -115,9 +115,11 @@ CallSites::Receivers CallSites::of_route(const std::string& id) {
       if (graph_.calls()[i].kind == RouteGraph::Call::Kind::computed)
         out |= kAny | kMessageIds | kThirdParty | kOutbox;
       if (const auto* const receiver = receiver_of(i))
-        out |= kAny | (receiver->traits_.message_ids ? kMessageIds : 0) |
-               (receiver->traits_.third_party ? kThirdParty : 0) |
-               (receiver->traits_.stores && !receiver->traits_.message_ids ? kOutbox : 0);
+        out |=
+            kAny | (receiver->traits_.message_ids ? kMessageIds : 0) |
+            (receiver->traits_.third_party ? kThirdParty : 0) |
+            (receiver->traits_.stores && !receiver->traits_.message_ids ? kOutbox | kWrittenOutbox
+                                                                        : 0);
     }
     return out;
   };
@@ -129,7 +131,7 @@ CallSites::Receivers CallSites::of_route(const std::string& id) {
   if (receivers_.empty()) receivers_ = graph_.pass_to_callers(own, passes);
   const unsigned bits = receivers_.at(&graph_.routes().at(id));
   return {(bits & kAny) != 0, (bits & kMessageIds) != 0, (bits & kThirdParty) != 0,
-          (bits & kOutbox) != 0};
+          (bits & kOutbox) != 0, (bits & kWrittenOutbox) != 0};
 }
 
 const CallSites::Targets& CallSites::of_block(const AsyncProcessor* block) {

@@ -27,6 +27,7 @@ class CallSites {
     bool message_ids = false;
     bool third_party = false;
     bool outbox = false;
+    bool written_outbox = false;  // and not only a computed target that can be one
   };
 
   // While it lives, the sends that are built may run late or be skipped in a later attempt: a

@@ -19,11 +19,12 @@ struct FinalUnit {
   // For a send that waits for the commit. `target` is empty if the send cannot be captured.
   Result<void> admits(Producer& producer, const std::string& target) const {
     if ((captures && !target.empty()) || producer.traits().stands_in) return {};
-    return Error(ErrorKind::config,
-                 "a transacted saga step can lose its send to " +
-                     (target.empty() ? "a computed target" : "'" + target + "'"),
-                 std::string(target.empty() ? "use `to`" : "give the data source an `outbox`") +
-                     ", or send from a step that is not transacted");
+    return Error(
+        ErrorKind::config,
+        "a transacted saga step can lose its send to " +
+            (target.empty() ? "a computed target" : "'" + target + "'"),
+        std::string(target.empty() ? "use `to`" : "remove `outbox: none` from the data source") +
+            ", or send from a step that is not transacted");
   }
 };
 

@@ -1,4 +1,5 @@
 #include "spi/load/holders.hpp"
+#include "spi/traits.hpp"
 
 #include <algorithm>
 
@@ -42,12 +43,45 @@ std::vector<HolderFacts> Holders::behind(const std::string& route, bool computed
   if (steps.empty()) return out;
   index();
   std::map<size_t, Upstream> reached;
-  for (const auto& [id, upstream] : graph_.reach(route, computed, leading_))
+  for (const auto& [id, upstream] : graph_.reach(route, computed, leading_, false))
     for (const size_t step : steps_of(id)) reached[step] = upstream;
   for (const auto& [step, upstream] : reached) {
     if (steps[step]->facts().durable) continue;
     out.push_back(steps[step]->facts());
     out.back().upstream = out.back().upstream | upstream;
+  }
+  return out;
+}
+
+Holders::Reached Holders::held_for(const std::string& route, bool computed) const {
+  if (queues.empty()) return {behind(route, computed)};
+  Reached out;
+  std::map<std::string, Upstream> seen{{route, {}}};
+  const auto enter = [&](const RouteGraph::Call& call, Upstream upstream,
+                         std::vector<std::string>& open) {
+    if (!call.producer || !call.producer->traits().holds_source) return;
+    out.has_queue = true;
+    for (const RouteGraph::Route* const reader : graph_.consumers(call.source))
+      if (seen.emplace(reader->id, upstream).second) open.push_back(reader->id);
+  };
+  for (std::vector<std::string> open{route}; !open.empty();) {
+    const std::string first = std::move(open.back());
+    open.pop_back();
+    for (HolderFacts& step : behind(first, computed)) {
+      step.upstream = step.upstream | seen[first];
+      out.steps.push_back(std::move(step));
+    }
+    for (const auto& [id, upstream] : graph_.reach(first, computed)) {
+      const RouteGraph::Route& one = graph_.routes().at(id);
+      out.has_queue |= one.computes_targets;
+      const RouteGraph::Range calls =
+          one.relays_sends ? RouteGraph::Range{0, graph_.next_call()} : one.calls;
+      for (size_t i = calls.begin; i < calls.end; ++i) {
+        const RouteGraph::Call& call = graph_.calls()[i];
+        if (call.captured == one.relays_sends && !call.tapped)
+          enter(call, seen[first] | upstream | one.upstream, open);
+      }
+    }
   }
   return out;
 }
@@ -76,7 +110,7 @@ async<bool> Holders::finish(const HoldSource* source, SteadyTime deadline) {
   const auto working = [source](const auto& entry) {
     return entry.second->flush(source) || entry.second->busy(source);
   };
-  while (std::ranges::any_of(ordered, working)) {
+  while (works_for(source) || std::ranges::any_of(ordered, working)) {
     if (clock_.steady() >= deadline) co_return false;
     const auto left = std::chrono::ceil<milliseconds>(deadline - clock_.steady());
     const milliseconds wait = deadline == SteadyTime::max() ? milliseconds::max() : left;

@@ -3,6 +3,8 @@
 // Event loop thread only.
 #pragma once
 
+#include <algorithm>
+
 #include "drom/spi/build_context.hpp"
 #include "rt/hold.hpp"
 #include "rt/task_group.hpp"
@@ -18,9 +20,18 @@ struct HolderFacts {
   bool timed = false;  // groups end by time, and a full source waits for that
   std::string route = {};
   Upstream upstream = {};
-  bool durable = false;        // it stores messages, so no source waits for it
-  std::string_view cure = {};  // for warnings: how its groups can survive a crash
+  Location where = {};
+  bool may_acknowledge = false;  // the route accepts that a crash loses open groups
+  bool drops_at_stop = false;    // nothing completes its open groups, and the route has not said so
+  bool durable = false;          // it stores messages, so no source waits for it
+  std::string_view cure = {};    // for refusals: how its groups can survive a crash
 };
+
+// What the error handler gets with a group that a stop has ended.
+inline Error incomplete_group_error() {
+  return Error(ErrorKind::data, "the group is incomplete, and the engine stops",
+               "add completionTimeout, or an aggregationRepository");
+}
 
 // In each function, `source` selects the groups with a message from it; null selects all.
 class Holder {
@@ -46,9 +57,20 @@ class Holders {
 
   // The holders that messages of the route reach; with `computed`, those that they might reach.
   std::vector<HolderFacts> behind(const std::string& route, bool computed) const;
+  // The same for those that they reach through queues in memory too.
+  struct Reached {
+    std::vector<HolderFacts> steps;
+    bool has_queue = false;
+  };
+  Reached held_for(const std::string& route, bool computed) const;
   bool any_behind(RouteGraph::Range calls) const;
   // Returns all stale groups, including those that become stale in consequence.
   void return_stale();
+  // True while a route works off copies that messages of the source have left in a queue.
+  bool works_for(const HoldSource* source) const {
+    return source &&
+           std::ranges::any_of(queues, [source](const auto& queue) { return queue(source); });
+  }
   // Flushes the holders, upstream first, and waits for their groups. False: the deadline passed.
   async<bool> finish(const HoldSource* source, SteadyTime deadline);
   void route_stopped(std::string_view route);
@@ -56,6 +78,9 @@ class Holders {
 
   std::vector<Holder*> steps;
   std::vector<HoldSource*> sources;
+  // For each queue in memory: whether a stop must wait for its copies of messages from a source.
+  std::vector<std::function<bool(const HoldSource*)>> queues;
+  bool engine_stops = false;
   TaskGroup timers;
   WaitList changed;  // a group has ended
   uint64_t groups_ended = 0;

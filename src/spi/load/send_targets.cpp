@@ -1,5 +1,7 @@
 #include "spi/load/send_targets.hpp"
 
+#include <algorithm>
+
 #include "spi/capabilities.hpp"
 #include "spi/trace/observed_producer.hpp"
 
@@ -12,25 +14,86 @@ const Producer& behind_place(const Producer& producer) {
   return observed ? observed->wrapped() : producer;
 }
 
+// A stored message has passed its interceptors.
+Producer& behind_interceptors(Producer& producer) {
+  Producer* at = &producer;
+  while (auto* const intercepted = dynamic_cast<InterceptedProducer*>(at))
+    at = &intercepted->wrapped();
+  return *at;
+}
+
+// What runs in the transactions that one route opens.
+struct Transactions {
+  std::set<std::string> writes;  // data sources
+  std::vector<size_t> calls;
+};
+
+Transactions transactions_of(const RouteGraph::Route& route, const RouteGraph& graph) {
+  Transactions out;
+  std::set<const RouteGraph::Route*> called;
+  for (size_t i = route.calls.begin; i < route.calls.end; ++i)
+    if (graph.calls()[i].in_unit) out.calls.push_back(i);
+  if (!out.calls.empty()) out.writes = route.writes;
+  for (size_t next = 0; next < out.calls.size(); ++next) {
+    for (const RouteGraph::Route* const inner :
+         graph.consumers(graph.calls()[out.calls[next]].source)) {
+      if (!inner->is_inline || !called.insert(inner).second) continue;
+      out.writes.insert(inner->writes.begin(), inner->writes.end());
+      // Its error handlers act outside of the transaction.
+      for (size_t i = inner->body; i < inner->calls.end; ++i) out.calls.push_back(i);
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 SendTargets& SendTargets::of(BuildContext& context) {
   return context.shared<SendTargets>([] { return std::make_shared<SendTargets>(); });
 }
 
-void SendTargets::add(const std::string& name, Producer& producer, const Location& where,
-                      Diagnostics& diagnostics) {
-  // A stored message has passed its interceptors.
-  if (auto* const intercepted = dynamic_cast<InterceptedProducer*>(&producer))
-    return add(name, intercepted->wrapped(), where, diagnostics);
-  const auto [at, is_new] = producers_.emplace(name, &producer);
-  if (is_new || &behind_place(*at->second) == &behind_place(producer) || kept_.empty()) return;
-  diagnostics.error("E0508", where,
-                    "sends to '" + name +
-                        "' are kept in an outbox, and another step sends there "
-                        "with other options",
+void SendTargets::add(const std::string& name, Producer& producer, const Location& where) {
+  places_.emplace(&producer, where);
+  producers_.emplace(name, &behind_interceptors(producer));
+}
+
+void SendTargets::capture(RouteGraph::Call& call, Diagnostics& diagnostics) {
+  if (std::exchange(call.captured, true)) return;
+  Producer& own = behind_interceptors(*call.producer);
+  Producer*& named = producers_[call.deferred];
+  if (captured_.insert(call.deferred).second) named = &own;
+  if (&behind_place(*named) == &behind_place(own)) return;
+  diagnostics.error("E0508", places_[call.producer],
+                    "transactions store their sends to '" + call.deferred +
+                        "', and another step sends there with other options",
                     "a stored message knows the name of its endpoint only: give both the same "
                     "options, or send one through an outbox: of its own");
+}
+
+void SendTargets::plan(BuildContext& context) {
+  if (offers_.empty()) return;
+  RouteGraph& graph = RouteGraph::of(context);
+  std::set<std::string> needed;
+  for (const auto& [id, route] : graph.routes()) {
+    const Transactions found = transactions_of(route, graph);
+    const auto is_offered = [this](const std::string& name) { return keeps_sends(name); };
+    if (std::ranges::none_of(found.writes, is_offered)) continue;
+    for (const size_t index : found.calls) {
+      RouteGraph::Call& call = graph.calls()[index];
+      if (call.kind == RouteGraph::Call::Kind::computed)
+        computing_.emplace(call.caller->id, call.step);
+      if (call.deferred.empty()) continue;
+      if (call.producer->traits().stands_in && kept_.empty()) continue;
+      capture(call, context.diagnostics());
+      needed.insert(found.writes.begin(), found.writes.end());
+    }
+  }
+  for (const auto& [name, begin] : offers_)
+    if (begin && needed.contains(name)) begin();
+}
+
+bool SendTargets::needs_named_target(const Scope& scope) const {
+  return computing_.contains({std::string(scope.route), std::string(scope.step)});
 }
 
 Producer* SendTargets::find(std::string_view name) const {
@@ -42,6 +105,8 @@ void SendTargets::note_expressions(const std::string& name, const std::string& u
                                    const std::vector<OptionText>& parameters,
                                    BuildContext& context) {
   std::string& all = expressions_[name];
+  const ComponentInfo* const component = context.registry().component_of(uri);
+  if (component && component->queues) all.insert(0, kReadsAll);
   if (uri.contains('{')) all += uri;
   for (const OptionText& option : parameters) {
     Diagnostics repeated;  // the validation of the endpoint has reported them

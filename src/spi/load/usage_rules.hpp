@@ -33,9 +33,11 @@ struct UsageRules {
   std::vector<Need> needs = {};
   std::vector<Conflict> conflicts = {};
   ReusedName reused_name = {};
-  bool relays = false;        // its source waits out an outage, and keeps dead messages itself
   bool names_errors = false;  // a server or the user's code chooses the Error::type of its failures
   RowOrder row_order = {};
+  // Its target keeps no message, unless the route writes one of these options.
+  std::vector<std::string> keeping_options = {};
+  std::string keeping_cure = {};
 };
 
 inline void add_usage_rules(Registry& registry, std::string scheme, UsageRules rules) {

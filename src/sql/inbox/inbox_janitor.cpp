@@ -9,6 +9,7 @@ namespace {
 constexpr int64_t kChunk = 1000;
 constexpr milliseconds kBetweenChunks{200};
 constexpr milliseconds kBetweenRounds{60'000};
+constexpr int kWaitsMax = 10;
 constexpr milliseconds kStopLimit{5000};
 
 // By the database's clock, which has also written created_at.
@@ -21,7 +22,8 @@ std::string purge_statement(const sql::Syntax& syntax, const std::string& table,
   return syntax.delete_some(table, key, old, "created_at", std::to_string(kChunk));
 }
 
-async<Result<milliseconds>> purge_round(InboxJanitor janitor) {
+async<Result<milliseconds>> purge_round(InboxJanitor janitor, bool waits) {
+  if (waits) co_return kBetweenRounds;
   const Result<bool> more = co_await janitor.purge();
   if (!more) co_return more.error();
   co_return *more ? kBetweenChunks : kBetweenRounds;
@@ -29,9 +31,14 @@ async<Result<milliseconds>> purge_round(InboxJanitor janitor) {
 
 }  // namespace
 
-void run_with_engine(const InboxJanitor& janitor, const std::string& title, BuildContext& context) {
+void run_with_engine(const InboxJanitor& janitor, const std::string& title, BuildContext& context,
+                     std::shared_ptr<const int> awaited) {
   run_with_engine(title,
-                  {.round = [janitor] { return purge_round(janitor); },
+                  {.round =
+                       [janitor, awaited = std::move(awaited), waits = 0]() mutable {
+                         return purge_round(janitor,
+                                            awaited && *awaited > 0 && ++waits <= kWaitsMax);
+                       },
                    .retry = kBetweenRounds,
                    .category = "inbox",
                    .failure = "old keys of " + janitor.table + " stay: "},

@@ -21,6 +21,8 @@ struct InboxJanitor {
 };
 
 // Runs the janitor from the start of the engine to its stop.
-void run_with_engine(const InboxJanitor& janitor, const std::string& title, BuildContext& context);
+// The first rounds wait a while for `awaited` to become 0.
+void run_with_engine(const InboxJanitor& janitor, const std::string& title, BuildContext& context,
+                     std::shared_ptr<const int> awaited = nullptr);
 
 }  // namespace drom

@@ -8,11 +8,13 @@
 #include "base/moment.hpp"
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/build_context.hpp"
+#include "spi/engine_task.hpp"
 #include "spi/stored_keys.hpp"
 #include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
 #include "sql/dialect/table.hpp"
 #include "sql/inbox/inbox_janitor.hpp"
+#include "sql/inbox/leased_keys.hpp"
 #include "sql/inbox/retention.hpp"
 #include "sql/own_tables.hpp"
 
@@ -111,7 +113,46 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   }
 
   bool depends_on_names() const override { return consumer_.empty(); }
-  bool captures_sends() const override { return database_.sends() != nullptr; }
+  IdempotentRepository& leasing(IdempotentRepository& self) override {
+    return leased_ ? *leased_ : self;
+  }
+  LeasedKeys& enable_leases(Clock& clock) {
+    return leased_.emplace(*this, database_, LeasedKeys::Statements{insert_, remove_}, clock);
+  }
+
+  void await_renewal() override { ++*awaited_renewals; }
+  // By DELETE and INSERT, since the inbox needs no right to update. A young key can be in flight.
+  async<Result<std::optional<milliseconds>>> renew(std::string consumer, Names keys,
+                                                   bool are_last) override {
+    if (retention.count() == 0) co_return std::optional<milliseconds>();
+    const milliseconds age = retention / 4;
+    std::vector<sql::Command> commands;
+    for (const std::string& key : keys) {
+      commands.push_back(
+          {remove_ + " AND " + syntax_.older_than_ms("created_at", sql::ColumnKind::instant, "$3"),
+           parameters(consumer, key)});
+      commands.back().params.emplace_back(int64_t{age.count()});
+    }
+    if (!commands.empty()) {
+      Result<std::unique_ptr<sql::Transaction>> transaction = co_await database_.begin();
+      if (!transaction) co_return transaction.error();
+      Result<std::vector<sql::Rows>> rows =
+          co_await (*transaction)->execute_all(std::exchange(commands, {}));
+      for (size_t i = 0; rows && i < keys.size(); ++i)
+        if ((*rows)[i].affected > 0) commands.push_back({insert_, parameters(consumer, keys[i])});
+      if (!commands.empty()) rows = co_await (*transaction)->execute_all(std::move(commands));
+      if (!rows) {
+        co_await (*transaction)->rollback();
+        co_return rows.error();
+      }
+      const Result<void> committed = co_await (*transaction)->commit();
+      if (!committed) co_return committed.error();
+    }
+    if (are_last && *awaited_renewals > 0) --*awaited_renewals;
+    co_return std::optional(age);
+  }
+  milliseconds retention{0};
+  std::shared_ptr<int> awaited_renewals = std::make_shared<int>(0);
 
   async<Result<std::optional<bool>>> has_keys(std::string consumer) override {
     const Result<sql::Rows> rows = co_await keys_of(consumer, syntax_.limit(1));
@@ -229,6 +270,7 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   std::string of_key_;
   std::string remove_;
   std::string contains_;
+  std::optional<LeasedKeys> leased_;
   std::optional<bool> has_times_;        // a table of the user's can lack created_at
   std::map<Claim, std::string> claims_;  // the times of the keys in flight
 };
@@ -303,9 +345,10 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   if (!sql::is_table_name(table, {.total_max = 63, .digit_after_dot = true}))
     return Error(ErrorKind::config, "'" + table + "' cannot be the name of the inbox table",
                  "use letters, digits and underscores");
-  context.registry().bind<IdempotentRepository>(
-      name,
-      std::make_shared<SqlIdempotentRepository>(**database, table, config.text("processorName")));
+  const auto repository =
+      std::make_shared<SqlIdempotentRepository>(**database, table, config.text("processorName"));
+  context.registry().bind<IdempotentRepository>(name, repository);
+  LeasedKeys& leases = repository->enable_leases(context.clock());
   // Not on first use: that is inside a transaction, which would have to wait for itself.
   const bool creates =
       config.flag(config.has("createTableIfNotExists") ? "createTableIfNotExists" : "createTable");
@@ -324,14 +367,20 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   if (creates)
     context.on_start("inbox " + name,
                      [source = *database, table] { return prepare_inbox(*source, table); });
-  const milliseconds retention = config.duration("retention");
+  const milliseconds retention = repository->retention = config.duration("retention");
   context.on_start("inbox " + name,
                    [source = *database, table, retention, creates, &log = context.log()] {
                      return publish_retention(*source, {table, retention}, creates, log);
                    });
+  if (!sql::Syntax::of((*database)->dialect()).embedded)
+    run_on_each_shard("leases of inbox " + name,
+                      {.round = [&leases] { return leases.renew(); },
+                       .category = "inbox",
+                       .failure = "the keys of running messages are not reserved any longer: "},
+                      milliseconds(1000), context);
   if (retention.count() > 0)
     run_with_engine(InboxJanitor{**database, table, retention}, "retention of inbox " + name,
-                    context);
+                    context, repository->awaited_renewals);
   return {};
 }
 

@@ -1,4 +1,6 @@
 // Connects without blocking the event loop.
+#include "net/stream/public_address.hpp"
+#include "rt/authorities.hpp"
 #include "sql/driver_error.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/pg_error.hpp"
@@ -7,12 +9,20 @@
 namespace drom::sql {
 namespace {
 
+bool is_public(const ServerAddress& address) {
+  boost::system::error_code is_a_name;
+  const auto ip =
+      boost::asio::ip::make_address(address.ip.empty() ? address.host : address.ip, is_a_name);
+  return !is_a_name && http::is_public_address(ip);
+}
+
 // Arrays for PQconnectStartParams; the strings stay in the arguments.
 struct Parameters {
   std::vector<const char*> keywords;
   std::vector<const char*> values;
   std::string port;
   std::string url;
+  std::string roots;
 
   Parameters(const PostgresOptions& options, const credentials::Credential& login,
              const ServerAddress& address, bool without_settings)
@@ -30,6 +40,10 @@ struct Parameters {
       add("host", address.host.c_str());
       add("hostaddr", address.ip.c_str());
       add("port", port.c_str());
+    }
+    if (options.verifies_public && is_public(address)) {
+      add("sslmode", "verify-full");
+      if (!options.has_own_roots) add("sslrootcert", (roots = authorities_file()).c_str());
     }
     if (!login.user.empty()) add("user", login.user.c_str());
     if (!login.secret.empty()) add("password", login.secret.c_str());

@@ -33,8 +33,10 @@ struct PostgresOptions : ServerOptions {
   std::string password;  // as given in either, to mask it in texts
   std::string instance;  // identifies this instance's notifications
   bool prefers_primary = false;
-  std::string store_schema;    // as configured
-  std::optional<bool> pooler;  // unset: any proxy is one
+  bool verifies_public = false;  // no sslmode is written, so a public address gets verify-full
+  bool has_own_roots = false;    // sslrootcert is written
+  std::string store_schema;      // as configured
+  std::optional<bool> pooler;    // unset: any proxy is one
   bool creates_schema = true;
 };
 

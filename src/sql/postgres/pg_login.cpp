@@ -66,7 +66,7 @@ Settings effective_settings(const PostgresOptions& options, const PropertySource
   for (const auto& [keyword, variable] :
        {std::pair{"host", "PGHOST"}, std::pair{"hostaddr", "PGHOSTADDR"},
         std::pair{"port", "PGPORT"}, std::pair{"user", "PGUSER"}, std::pair{"sslmode", "PGSSLMODE"},
-        std::pair{"service", "PGSERVICE"}})
+        std::pair{"service", "PGSERVICE"}, std::pair{"sslrootcert", "PGSSLROOTCERT"}})
     out.emplace(keyword, properties.environment(variable).value_or(""));
   return out;
 }
@@ -128,6 +128,8 @@ Result<void> read_postgres_login(const Config& config, credentials::LoginOptions
   const Result<credentials::Login> login = read_login(config, context, names, target);
   if (!login) return login.error();
   options.login = login->with_defaults({.user = settings["user"]});
+  options.verifies_public = settings["sslmode"].empty() && settings["service"].empty();
+  options.has_own_roots = !settings["sslrootcert"].empty();
   if (!login->has_provider()) return {};
   if (!settings["service"].empty())
     return Error(ErrorKind::config, "a service file hides the server from credentialsProvider",

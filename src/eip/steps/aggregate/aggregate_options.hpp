@@ -107,9 +107,12 @@ struct Options {
   ExpressionPtr correlation, predicate, size, timeout;
   AggregateController* controller;
   bool eager, from_batch, ignores_invalid, discards_on_timeout, discards_on_failure;
-  bool forces_on_stop, waits_on_stop, parallel;
+  std::optional<bool> forces_on_stop;
+  bool waits_on_stop, parallel;
   bool counts_first_body = false;  // the predicate reads ${body.size} of the first message
 
+  // True if time sends a group on although it is incomplete.
+  bool ends_incomplete() const { return timed() && !discards_on_timeout; }
   bool timed() const {
     return (rules.timeout + rules.interval + rules.age_max).count() > 0 || timeout;
   }

@@ -58,8 +58,10 @@ ConfigSpec aggregate_spec() {
        .fallback = "false"},
       {.name = "forceCompletionOnStop",
        .type = OptionType::boolean,
-       .doc = "Completes the open groups when the route or their source stops.",
-       .fallback = "false"},
+       .doc =
+           "True completes the open groups when the route or their source stops, and false drops "
+           "those that no source keeps. Unset, these complete if they have a time limit, and "
+           "otherwise go to the error handler."},
       {.name = "completeAllOnStop",
        .type = OptionType::boolean,
        .doc = "Lets a stop wait for the groups that end by time, up to the shutdown timeout.",
@@ -117,7 +119,7 @@ ConfigSpec aggregate_spec() {
       {.name = "whenSourceIsFull",
        .type = OptionType::enumeration,
        .doc =
-           "When open groups fill the source's window: wait for those that end by time, or acknowledge the oldest messages early, which a crash then loses.",
+           "When the source cannot wait for open groups, or they fill its window: wait, or acknowledge the oldest messages early, which a crash then loses.",
        .fallback = "wait",
        .values = {"wait", "acknowledge"}},
       {.name = "completionTimeoutCheckerInterval",

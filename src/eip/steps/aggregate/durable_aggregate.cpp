@@ -118,7 +118,7 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     tasks_.spawn(facts_.route, timer_.run());
   }
   bool flush(const HoldSource* source) override {
-    if (source || !started_ || !(o_.forces_on_stop || o_.waits_on_stop)) return false;
+    if (source || !started_ || !(o_.forces_on_stop == true || o_.waits_on_stop)) return false;
     if (!std::exchange(unflushed_, false)) return false;
     ++flushes_;
     alarm_->ring();
@@ -127,7 +127,7 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
   // Without a source, only a shutdown asks. A backlog stays stored and does not hold it up.
   bool busy(const HoldSource* source) const override {
     if (source || !started_) return false;
-    if (!o_.forces_on_stop && !o_.waits_on_stop) courier_->stop_at(now() + kStopGrace);
+    if (o_.forces_on_stop != true && !o_.waits_on_stop) courier_->stop_at(now() + kStopGrace);
     const bool awaits = o_.waits_on_stop && o_.timed() && counts_.open > 0;
     return courier_->busy() || (timer_.last_error().empty() && (flushes_ > 0 || awaits));
   }
@@ -258,7 +258,7 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     const size_t flushes = flushes_;
     Result<size_t> ended = size_t{0};
     const Exchange nobody;
-    if (flushes > 0 && o_.forces_on_stop)
+    if (flushes > 0 && o_.forces_on_stop == true)
       ended = co_await intake_.end_all(CompletedBy::force, nobody, "");
     if (!ended) co_return ended.error();
     Result<durable::DueKeys> due = co_await store_.due(kDueMax);

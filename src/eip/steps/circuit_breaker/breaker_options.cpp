@@ -33,8 +33,8 @@ void add_shared_options(ConfigSpec& spec, const char* concurrent) {
        count("bulkheadMaxConcurrentCalls", concurrent, "How many calls can run at once."),
        {.name = "throwExceptionWhenHalfOpenOrOpenState",
         .type = boolean,
-        .doc = "Without onFallback: true fails a refused message, false passes it on. Unset, a "
-               "one-way message fails and a request is passed on."}});
+        .doc =
+            "Without onFallback: false lets a refused message skip the steps and go on. Otherwise it fails."}});
 }
 
 struct BreakerBean {

@@ -18,6 +18,7 @@ class SharingCheck {
   std::string written_obstacle() const;
   // Reads the catalog once a minute, and logs each new obstacle. False also while it cannot be read.
   async<bool> allows(const Scope& scope);
+  bool needs_links() const { return links_ && links_->wanted; }
   bool has_plain_tables() const { return has_plain_tables_; }  // see BatchMember
 
  private:

@@ -55,6 +55,7 @@ struct OutboxSql {
   Piece<1> is_false_or_null;
   Piece<1> is_false;
   Piece<0> refuses_null;  // returns a row if the column $2 of the table $1 does
+  Piece<0> has_default;   // the same for a default other than null
   // With partial indexes: the plan of a SELECT, and what that says where it uses an index.
   Piece<1> plan_of;
   Piece<0> index_in_plan;

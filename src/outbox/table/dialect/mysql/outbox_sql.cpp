@@ -273,6 +273,9 @@ constexpr OutboxSql kMysqlOutbox = {
     .is_false_or_null = "({0} = 0 OR {0} IS NULL)",
     .is_false = "{0} = 0",
     .refuses_null = "",
+    .has_default =
+        "SELECT 1 FROM information_schema.columns WHERE table_name = replace(substring_index($1, '.', -1), '`', '') AND table_schema = "
+        "IF(locate('.', $1) > 0, replace(substring_index($1, '.', 1), '`', ''), database()) AND column_name = $2 AND column_default <> 'NULL'",
     .plan_of = "",
     .index_in_plan = "",
     .name_rows_by = my_name_rows_by,

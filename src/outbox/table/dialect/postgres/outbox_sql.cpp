@@ -218,6 +218,8 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .refuses_null =
         "SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass($1::text) AND attname = $2::text AND attnotnull "
         "AND NOT EXISTS (SELECT 1 FROM pg_constraint WHERE conrelid = attrelid AND contype = 'n' AND NOT convalidated)",
+    .has_default =
+        "SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass($1::text) AND attname = $2::text AND atthasdef",
     .plan_of = "EXPLAIN {0}",
     .index_in_plan = "Index ",
     .name_rows_by = postgres_name_rows_by,

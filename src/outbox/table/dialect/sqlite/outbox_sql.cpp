@@ -99,6 +99,8 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
     .is_false = "{0} IS NOT TRUE AND NOT {0}",
     .refuses_null =
         "SELECT 1 FROM pragma_table_xinfo(trim($1, '\"')) WHERE name = $2 AND \"notnull\"",
+    .has_default =
+        "SELECT 1 FROM pragma_table_xinfo(trim($1, '\"')) WHERE name = $2 AND upper(dflt_value) <> 'NULL'",
     .plan_of = "EXPLAIN QUERY PLAN {0}",
     .index_in_plan = " INDEX ",
     .name_rows_by = sqlite_name_rows_by,

@@ -215,6 +215,8 @@ END;
     .is_false_or_null = "({0} = 0 OR {0} IS NULL)",
     .is_false = "{0} = 0",
     .refuses_null = "SELECT 1 WHERE columnproperty(object_id($1), $2, 'AllowsNull') = 0",
+    .has_default =
+        "SELECT 1 FROM sys.columns WHERE object_id = object_id($1) AND name = $2 AND default_object_id <> 0 AND upper(object_definition(default_object_id)) NOT LIKE '%NULL%'",
     .plan_of = "",
     .index_in_plan = "",
     .name_rows_by = ms_name_rows_by,

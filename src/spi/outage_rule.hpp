@@ -1,0 +1,39 @@
+// A failure that can be the target's is no verdict on the message. If the source can deliver the
+// message again, no step and no handler may drop it for such a failure, unless the route names that
+// failure. Event loop thread only.
+#pragma once
+
+#include <span>
+
+#include "spi/route_graph.hpp"
+
+namespace drom {
+
+// True if the exchange has failed so, and waits at its source unless something absorbs the error.
+bool waits_out_outage(const Exchange& exchange);
+
+// True if one of the names takes this error for its kind, and would not take a bad message as well.
+bool names_outage(std::span<const std::string> exceptions, const Error& error);
+
+// For RouteGraph::Route::only_shows.
+bool only_show(std::span<const StepSpec> steps, const Registry& registry);
+
+// What the steps of a handler do with a message that they take.
+class HandlerEffect {
+ public:
+  HandlerEffect() = default;  // of no steps
+  // Call it right after `steps` were built; `first_call` is the first of theirs.
+  HandlerEffect(std::span<const StepSpec> steps, size_t first_call, BuildContext& context);
+
+  // True if nothing keeps the message, and no `stop` says that this is meant. Needs all routes.
+  bool drops() const;
+  bool stops() const { return stops_; }  // the last step is `stop`
+
+ private:
+  const RouteGraph* graph_ = nullptr;
+  RouteGraph::Range calls_;
+  bool decides_ = false;  // by `stop`, or by code that the engine cannot see into
+  bool stops_ = false;
+};
+
+}  // namespace drom
