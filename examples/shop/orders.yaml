@@ -70,7 +70,7 @@
     from:
       uri: outbox:events?dataSource=orders&lease=3s
       steps:
-        - to: json-validator:event.json # an event that shipping cannot take stays here, as a dead letter
+        - to: json-validator:event.json # an event that shipping cannot take is parked here
         - to: "{{publish}}"
 
 - route:
@@ -82,5 +82,5 @@
         - to: >-
             sql:SELECT o.*, s.status AS saga, s.step, coalesce(e.last_error, s.last_error) AS reason FROM orders o
             LEFT JOIN drom_saga s ON s.name = 'order' AND s.correlation = o.id
-            LEFT JOIN outbox_events e ON e.status = 'dead' AND e.key = o.id
+            LEFT JOIN outbox_events e ON e.status = 'parked' AND e.key = o.id
             ORDER BY o.at DESC LIMIT 60?dataSource=orders

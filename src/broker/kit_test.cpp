@@ -197,11 +197,6 @@ TEST_F(BrokerSource, BadMessagesThatLookLikeAnOutageDoNotStarveAGoodOne) {
   size_t calls = 0;
   while (calls < 100 && settle(poll(), ErrorKind::transient) != Texts{"good"}) ++calls;
   EXPECT_LE(calls, 10U);
-  EXPECT_EQ(std::ranges::count_if(harness.captured.lines,
-                                  [](const auto& line) {
-                                    return line.message.find("can overtake") != std::string::npos;
-                                  }),
-            1);
 }
 
 TEST_F(BrokerSource, ProbesThatAnAggregatorHoldsDoNotBlockTheRestOfTheirKey) {

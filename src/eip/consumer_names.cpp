@@ -62,6 +62,7 @@ ConsumerName& ConsumerNames::add(IdempotentRepository& repository, const RouteGr
   if (!route.endpoint || !stored.depends_on_names())
     return others_.emplace_back(std::move(consumer));
   consumer.step = route.step;
+  consumer.written = !consumer.name.empty();
   consumer.derived = consumer.name.empty() && !route.has_own_id;
   consumer.settled = !consumer.derived;
   if (consumer.name.empty() && !consumer.derived) consumer.name = position_of(consumer);
@@ -105,8 +106,12 @@ async<Result<void>> ConsumerNames::start() {
     // A message would settle it inside its transaction. Other repositories can be down at the start.
     if (!settled && consumer.repository.transactional()) co_return settled;
   }
-  for (const ConsumerName& consumer : consumers_)
-    if (consumer.settled && placement_.seat().home()) co_await report_stranded(consumer);
+  for (const ConsumerName& consumer : consumers_) {
+    if (!consumer.settled || !placement_.seat().home()) continue;
+    const Result<void> same = co_await check_source(consumer);
+    if (!same) co_return same;
+    co_await report_stranded(consumer);
+  }
   co_return Result<void>();
 }
 
@@ -169,6 +174,20 @@ async<Result<Names>> ConsumerNames::former_names(const ConsumerName& consumer) {
   if (!recorded) co_return recorded.error();
   out.push_back(position);
   co_return out;
+}
+
+// A name that comes from the id of a route can also be that of another service's route.
+async<Result<void>> ConsumerNames::check_source(const ConsumerName& consumer) const {
+  if (consumer.written || consumer.derived) co_return Result<void>();
+  const std::string stored = co_await consumer.stored.source_of(consumer.name);
+  const Names own = graph_.origin_names(consumer.route);
+  const auto is_stored = [&](const std::string& one) { return shortened(one) == stored; };
+  if (stored.empty() || std::ranges::any_of(own, is_stored)) co_return Result<void>();
+  co_return Error(ErrorKind::config,
+                  "the inbox '" + consumer.name + "' has the ids of messages from " + stored +
+                      ", so it could skip new ones from " + own.front(),
+                  "write `name: " + consumer.name +
+                      "` at idempotentConsumer to keep these ids, or another name to begin anew");
 }
 
 // Only a consumer without keys can have been renamed. Errors are ignored: the first message meets

@@ -21,6 +21,7 @@ struct ConsumerName {
   std::string step;
   std::string name;               // of new keys; empty: route id and step id, known at run time
   StoredKeys::Names former = {};  // their keys count as this consumer's
+  bool written = false;
   bool derived = false;
   bool settled = true;  // false: ConsumerNames::settle() must run before the next message
 };
@@ -42,6 +43,7 @@ class ConsumerNames {
   void derive_names();
   StoredKeys::Names derived_names(const ConsumerName& consumer) const;
   async<Result<StoredKeys::Names>> former_names(const ConsumerName& consumer);
+  async<Result<void>> check_source(const ConsumerName& consumer) const;
   async<> report_stranded(const ConsumerName& consumer);
   bool is_used(const IdempotentRepository& repository, const std::string& name) const;
 

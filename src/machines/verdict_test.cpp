@@ -138,19 +138,21 @@ TEST(CrashVerdict, OneSuspectHasItsTurnAtATime) {
   EXPECT_TRUE(turns.admit(2, calm).turn);
 }
 
-TEST(UnknownError, ALoneMessageUsesUpItsAttempts) {
+TEST(UnknownError, ALoneMessageWaits) {
   Error error(ErrorKind::rejected, "no");
   mark_unknown(error);
   EXPECT_EQ(drom::testing::given_up_by(error, 1, [](int64_t, int64_t) { return true; }),
-            std::set<int64_t>{1});
+            std::set<int64_t>());
 }
 
-TEST(UnknownError, ASourceWithoutALimitGivesItUpAfterTenAttempts) {
+TEST(UnknownError, ASourceWithoutALimitGivesItUpAfterTenAttemptsPastTheAgeLimit) {
   Error error(ErrorKind::rejected, "no");
   mark_unknown(error);
   for (const int64_t attempts : {8, 9}) {
     TargetWatch target;
-    EXPECT_EQ(judge(error, {1, attempts}, {.attempts_max = 0}, target, SteadyTime(), 0).give_up,
+    EXPECT_EQ(judge(error, {1, attempts, RetryRules().age_max}, {.attempts_max = 0}, target,
+                    SteadyTime(), 0)
+                  .give_up,
               attempts == 9);
   }
 }

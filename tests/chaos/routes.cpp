@@ -49,13 +49,13 @@ constexpr const char* kRoutes = R"yaml(
     id: relay
     from:
       uri: outbox:chaos
-      parameters: { {subscriber}mode: {mode}, lease: {lease}, maximumAttempts: 0, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 50ms, maxInFlight: 16 }
+      parameters: { {subscriber}mode: {mode}, lease: {lease}, maximumAttempts: 0, failurePolicy: skip, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 50ms, maxInFlight: 16 }
       steps:
 {relay}- route:
     id: sends
     from:
       uri: outbox:sends
-      parameters: { lease: {lease}, maximumAttempts: 0, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 200ms }
+      parameters: { lease: {lease}, maximumAttempts: 0, failurePolicy: skip, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 200ms }
       steps:
         - sendCaptured: {}
 - route:
@@ -94,7 +94,7 @@ constexpr const char* kShakySubscriber = R"yaml(- route:
     id: shaky
     from:
       uri: outbox:chaos
-      parameters: { subscriber: shaky, lease: {lease}, maximumAttempts: 0, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 200ms }
+      parameters: { subscriber: shaky, lease: {lease}, maximumAttempts: 0, failurePolicy: skip, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 200ms }
       steps:
         - to:
             uri: http://127.0.0.1:{{sink}}/shaky

@@ -6,6 +6,7 @@
 #include "spi/call_id.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/placement.hpp"
+#include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::combination {
@@ -165,6 +166,10 @@ class ModelEndpoint final : public Endpoint {
         context_(context) {}
 
   std::string uri() const override { return "model:" + name_; }
+  EndpointTraits traits() const override {
+    if (name_ != "caller") return {};
+    return {.semantics = DeliverySemantics{.source = DeliverySemantics::Source::caller}};
+  }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     return std::unique_ptr<Consumer>(std::make_unique<Source>(link_, name_, context_));
   }

@@ -94,7 +94,7 @@ std::string Plan::route_file() const {
              "        synchronous: 'OFF'\n"
              "        readers: 1\n"
              "        init: CREATE TABLE IF NOT EXISTS effects (body text)\n") +
-         (has("captures") ? "        outbox: sends\n" : "") + routes;
+         (has("captures") ? "        outbox: sends\n" : "        outbox: none\n") + routes;
 }
 
 Book::Book(const std::string& yaml) {
@@ -119,7 +119,7 @@ Book::Book(const std::string& yaml) {
   }
   for (const YamlNode& limit : root_.find("limits")->items)
     limits.push_back({texts(limit.find("when")), limit.find("impossible") != nullptr,
-                      texts(limit.find("waives")), text(limit, "warning")});
+                      texts(limit.find("waives")), text(limit, "warning"), text(limit, "refusal")});
 }
 
 std::vector<std::string> Book::entries(std::string_view name) const {

@@ -29,6 +29,7 @@ struct Limit {
   bool impossible = false;
   std::vector<std::string> waives;
   std::string warning;  // which the load or the start must give
+  std::string refusal;  // the code with which the load may refuse it
 };
 
 // Outermost first: handler, source, blocks, steps, target.

@@ -5,7 +5,7 @@
 #   is       tags for the limits below; a recipe's name is a tag too
 #   parts    what it appends to the body for each part; calls: how often it runs what it encloses
 #
-# Dead letters behind a relay and a `stop` in a saga's action are refused unless they are accepted, so these recipes accept them.
+# A `stop` in a saga's action is refused unless it is accepted, so these recipes accept it. Their relays let later events pass a dead one.
 #
 # Targets of `model:`: out gets the faults, dead is the dead letter place, undo a compensation. A store that
 # gives a new id at each write tells fresh*. Headers named site* tell the calls for one body apart.
@@ -60,8 +60,7 @@ sources:
             - to: model:fresh1
             - to: outbox:in
       - from:
-          uri: outbox:in?maximumAttempts=3
-          suppressWarnings: unsafe-combination/outage-dead-letters
+          uri: outbox:in?maximumAttempts=3&failurePolicy=skip
           steps:
             - INNER
   subscriber:
@@ -73,8 +72,7 @@ sources:
             - to: model:fresh1
             - to: outbox:in
       - from:
-          uri: outbox:in?subscriber=one&maximumAttempts=3
-          suppressWarnings: unsafe-combination/outage-dead-letters
+          uri: outbox:in?subscriber=one&maximumAttempts=3&failurePolicy=skip
           steps:
             - INNER
   durable_queue:
@@ -167,8 +165,7 @@ blocks:
             - INNER
     routes: |
       - from:
-          uri: outbox:sends?maximumAttempts=3
-          suppressWarnings: unsafe-combination/outage-dead-letters
+          uri: outbox:sends?maximumAttempts=3&failurePolicy=skip
           steps:
             - sendCaptured: {}
   inbox:
@@ -607,8 +604,7 @@ targets:
             - to: outbox:out
     routes: |
       - from:
-          uri: outbox:out?maximumAttempts=3
-          suppressWarnings: unsafe-combination/outage-dead-letters
+          uri: outbox:out?maximumAttempts=3&failurePolicy=skip
           steps:
             - to: model:out?broker=true
   two_calls:
@@ -637,8 +633,7 @@ targets:
       - to: outbox:out
     routes: |
       - from:
-          uri: outbox:out?maximumAttempts=3
-          suppressWarnings: unsafe-combination/outage-dead-letters
+          uri: outbox:out?maximumAttempts=3&failurePolicy=skip
           steps:
             - to: model:out?broker=true
   two_events:
@@ -652,8 +647,7 @@ targets:
       - to: outbox:out
     routes: |
       - from:
-          uri: outbox:out?maximumAttempts=3
-          suppressWarnings: unsafe-combination/outage-dead-letters
+          uri: outbox:out?maximumAttempts=3&failurePolicy=skip
           steps:
             - to: model:out
   timer:
@@ -691,12 +685,14 @@ limits:
   - { when: [row], waives: [parameters], why: a row keeps the parameters that its option `headers` names }
   - { when: [caller, stops_early, stop], waives: [accounted], why: a part that stops answers the request }
 
-  - { when: [caller, breaker], waives: [accounted], warning: requests skip its steps }
-  - { when: [cannot_wait around holds], waives: [accounted], warning: a crash loses the open groups }
-  - { when: [deduplicates around holds], waives: [accounted], warning: a crash loses }
+  - { when: [caller, holds], waives: [accounted], why: nothing waits for a request }
+  - { when: [holds], refusal: E0514 }
+  - { when: [caller, holds], refusal: E0515 }
+  - { when: [named_saga around holds], waives: [accounted], warning: a crash loses the open groups }
+  - { when: [seda_with_reply around holds], waives: [accounted], why: nothing waits for a request }
   - { when: [durable_groups, holds], waives: [accounted], warning: a crash loses }
-  - { when: [inbox, defers, not captures, not inbox around leaves_unit], waives: [accounted], warning: E0513 }
-  - { when: [transacted around keys_alone, defers], waives: [accounted], warning: E0513 }
+  - { when: [inbox, defers, not captures, not inbox around leaves_unit], waives: [accounted], why: "the data source has `outbox: none`" }
+  - { when: [transacted around keys_alone, defers], waives: [accounted], why: the same }
 
 dead:
   - SELECT payload FROM outbox_in WHERE status = 'dead'

@@ -94,6 +94,9 @@ class Run {
 
   Report run() {
     Violations violations = play();
+    for (const Limit& limit : book_.limits)
+      if (!limit.refusal.empty() && plan_.meets(limit) && said_at_start_.contains(limit.refusal))
+        return {{}, world_.story, spread_};
     for (const Limit& limit : book_.limits) {
       if (!plan_.meets(limit)) continue;
       for (const std::string& invariant : limit.waives) violations.erase(invariant);

@@ -39,7 +39,7 @@ WRITER = """
     uri: timer:once?repeatCount=1&delay=0
     steps:
       - setBody: { constant: c }
-      - transacted: { steps: [to: "outbox:orders?createTable=false&key=7"] }
+      - transacted: { steps: [to: "outbox:orders?createTable=false"] }
 """
 
 

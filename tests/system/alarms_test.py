@@ -117,7 +117,7 @@ class Alarms(unittest.TestCase):
         self.start()
         self.status = 422
         self.write_event()
-        self.expect("EventsAreDead")
+        self.expect("EventsAreParked")
 
     def test_a_table_that_somebody_has_locked(self):
         self.start()

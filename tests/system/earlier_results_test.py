@@ -74,7 +74,7 @@ class Delete(Case):
         self.start()
         until_equal(lambda: self.sql("SELECT status FROM outbox_events"), [("sent",)])
         self.add_events("new")
-        until_equal(lambda: self.sql("SELECT status FROM outbox_events ORDER BY id"), [("sent",), ("dead",)])
+        until_equal(lambda: self.sql("SELECT status FROM outbox_events ORDER BY id"), [("sent",), ("parked",)])
         self.assertIn("okStatusCodeRange=200-299,404", self.sql("SELECT max(last_error) FROM outbox_events")[0][0])
 
     def test_a_polled_row_is_done_after_a_kill_and_fails_after_a_clean_start(self):
@@ -192,7 +192,7 @@ class DryRun(Case):
 
 class Commands(Case):
     def test_dlq_takes_a_route_file_and_else_names_its_process(self):
-        self.write("- from: {uri: 'outbox:events', steps: [throwException: {exceptionType: data, message: no postcode}]}")
+        self.write("- from: {uri: 'outbox:events?failurePolicy=skip', steps: [throwException: {exceptionType: data, message: no postcode}]}")
         first = self.start()
         self.add_events("a")
         until_equal(lambda: self.sql("SELECT status FROM outbox_events"), [("dead",)])

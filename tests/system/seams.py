@@ -43,7 +43,7 @@ def saga(name, *steps):
 
 
 def aggregate(*steps):
-    group = {"correlationExpression": {"constant": "all"}, "aggregationStrategy": "GroupedBody", "completionSize": 2}
+    group = {"correlationExpression": {"constant": "all"}, "aggregationStrategy": "GroupedBody", "completionSize": 2, "completionTimeout": "1h"}
     return {"aggregate": {**group, "steps": steps}}
 
 

@@ -92,9 +92,9 @@ HEADERS = {"Authorization": "Bearer hush3", "Cookie": "s=hush4", "X-API-Key": "h
 PRICE = '{"price":1.10}'
 WHOLE = {"body": PRICE, "parameters": "77,yes", "query": "signatureRequired=yes", "headers": "lemon,t7,acme", "state": "three,ada",
          "error": "declined", "stack": "pushed", "keyed": base64.b64encode(BYTES).decode(), "origin": "wire"}
-# A row is a message to another system. What was put aside stays out of it.
+# An event is a message to another system. What was put aside stays out of it.
 SEND = {**WHOLE, "state": ",", "stack": PRICE, "keyed": base64.b64encode(PRICE.encode()).decode()}
-EXPECTED = {"saga": WHOLE, "group": WHOLE, "queue": WHOLE, "send": SEND, "event": {**SEND, "parameters": "77,", "query": ""},
+EXPECTED = {"saga": WHOLE, "group": WHOLE, "queue": WHOLE, "send": WHOLE, "event": {**SEND, "parameters": "77,", "query": ""},
             "claim": {**WHOLE, "query": QUERY[1:]}}  # only its body was stored
 
 

@@ -32,7 +32,7 @@ ROUTES = f"""
           completionSize: 1
           closeCorrelationKeyOnCompletion: 100
           steps: [{FAIL}]
-- from: {{uri: "outbox:orders", steps: [{FAIL}]}}
+- from: {{uri: "outbox:orders?failurePolicy=skip", steps: [{FAIL}]}}
 - from: {{uri: "seda:later?durable=true&maximumRedeliveries=1&recoveryInterval=10ms", steps: [{FAIL}]}}
 - from: {{uri: "direct:refund", steps: [{FAIL}]}}
 - from: {{uri: "platform-http:/up", steps: [to: {{uri: "log:up", parameters: {{resilience: payments}}}}]}}

@@ -35,7 +35,7 @@ ROUTES = """
 - route:
     id: relay
     from:
-      uri: outbox:orders
+      uri: outbox:orders?failurePolicy=skip
       steps:
         - filter:
             simple: ${body} contains 'tee'

@@ -37,7 +37,7 @@ ROUTES = """
 - route:
     id: shipping
     from:
-      uri: outbox:orders?subscriber=shipping
+      uri: outbox:orders?subscriber=shipping&failurePolicy=skip
       steps:
         - filter:
             simple: ${body} contains 'tee'

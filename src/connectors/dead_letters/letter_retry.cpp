@@ -4,6 +4,7 @@
 #include "durable/queue_consumer.hpp"
 #include "durable/shown_form.hpp"
 #include "spi/arrival.hpp"
+#include "spi/awaited_copies.hpp"
 #include "spi/operate/route_control.hpp"
 #include "spi/route_graph.hpp"
 
@@ -19,7 +20,7 @@ constexpr size_t kLettersPerPoll = 16;
 durable::Settlement after_retry(const durable::Delivery& letter, const Exchange& ended) {
   if (!ended.failed()) return {letter.id, Fate::confirmed};
   const Error& error = *ended.error;
-  if (error.type == kRouteIsOff)
+  if (error.type == kRouteIsOff || error.kind == ErrorKind::cancelled)
     return {letter.id, Fate::retry, letter.failures, kRouteWait, error.what};
   return {.id = letter.id,
           .fate = Fate::dead,
@@ -39,14 +40,15 @@ class RetryLetter final : public AsyncProcessor {
   RetryLetter(std::string store, BuildContext& context)
       : store_(std::move(store)),
         graph_(RouteGraph::of(context)),
-        routes_(RouteControl::of(context)) {}
+        routes_(RouteControl::of(context)),
+        holders_(Holders::of(context)) {}
 
-  async<> run(Batch& batch, Scope&) override {
-    for (Exchange& exchange : batch) co_await retry(exchange);
+  async<> run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) co_await retry(exchange, scope.clock);
   }
 
  private:
-  async<> retry(Exchange& row) {
+  async<> retry(Exchange& row, Clock& clock) {
     Batch one;
     Exchange& letter = one.emplace_back(row.copy());
     letter.properties.erase(durable::kLetterNote);
@@ -54,7 +56,9 @@ class RetryLetter final : public AsyncProcessor {
     if (!route) co_return end(row, route.error());
     const auto state = std::make_shared<LetterRetry>(LetterRetry{store_});
     attach(letter, state);
+    AwaitedCopies copies(letter, holders_);
     co_await routes_.run_again(*route, one);
+    co_await copies.wait(one.front(), clock);
     if (one.front().failed()) co_return end(row, *one.front().error);
     if (state->failure) end(row, *state->failure);
   }
@@ -92,6 +96,7 @@ class RetryLetter final : public AsyncProcessor {
   std::string store_;
   const RouteGraph& graph_;
   RouteControl& routes_;
+  Holders& holders_;
 };
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "connectors/debezium_postgres/changes.hpp"
+#include "connectors/debezium_postgres/loads_table.hpp"
 #include "connectors/debezium_postgres/slot.hpp"
 #include "connectors/debezium_postgres/toast.hpp"
 #include "machines/backoff.hpp"
@@ -72,7 +73,8 @@ class CaptureSource final : public outbox::LogSource {
     }
     Result<Survey> survey = co_await publish_tables(database_, options_);
     if (!survey) co_return survey.error();
-    if (survey->problems.empty()) co_return co_await prepare_tables(*survey->look.listing);
+    if (survey->problems.empty())
+      co_return co_await prepare_loads_table(database_, options_, *survey->look.listing);
     Error all = survey->problems.front();
     for (size_t i = 1; i < survey->problems.size(); ++i)
       all.hint += "\nalso: " + survey->problems[i].message();
@@ -199,26 +201,6 @@ class CaptureSource final : public outbox::LogSource {
   }
 
  private:
-  async<Result<void>> prepare_tables(const Listing& listing) {
-    if (options_.create_table && listing.loads_table != 0 && !listing.stores_looks) {
-      std::vector<sql::Command> commands;
-      commands.push_back({"SELECT set_config('lock_timeout', '2s', true)", {}});
-      commands.push_back({listing.looks_ddl(), {}});
-      // The reader works without the columns, and its survey warns.
-      [[maybe_unused]] const auto added = co_await database_.execute_all(std::move(commands));
-    }
-    Result<bool> there = co_await sql::table_exists(database_, options_.loads_table());
-    if (!there) co_return there.error();
-    if (*there) co_return Result<void>();
-    if (!options_.create_table)
-      co_return Error(ErrorKind::config, "table " + options_.loads_table() + " does not exist",
-                      "set createTable=true, or create it with `drom ddl`");
-    const Result<void> created = co_await database_.script(source_ddl(options_));
-    there = co_await sql::table_exists(
-        database_, options_.loads_table());  // another process can have been faster
-    co_return there && *there ? Result<void>() : created;
-  }
-
   // Goes back to the checkpoint.
   void begin(int64_t token) {
     generation_ = token;

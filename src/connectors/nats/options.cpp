@@ -284,7 +284,7 @@ ConfigSpec endpoint_spec() {
       "    from:\n"
       "      uri: nats:orders.>?jetstreamEnabled=true&jetstreamName=ORDERS&durableName=news\n"
       "      steps:\n"
-      "        - to: nats:news\n";
+      "        - to: nats:news?jetstreamEnabled=false\n";
   return spec;
 }
 

@@ -251,7 +251,10 @@ class OncePerKey final : public AsyncProcessor {
     if (exchange.failed() && exchange.error->status == 409)
       refuse(exchange, 409, "a service behind this one has reported a conflict");
     Answer answer = co_await answer_of(exchange, request.rules, scope);
-    if (!is_final(answer.status)) co_return co_await operation_.keys.release(request.claim);
+    // A refusal whose transaction has rolled back leaves nothing that a repeat could do twice.
+    const bool is_undone = operation_.keys.options().transacted && answer.status >= 400;
+    if (!is_final(answer.status) || is_undone)
+      co_return co_await operation_.keys.release(request.claim);
     const Result<bool> stored =
         co_await operation_.keys.store(request.claim, std::move(answer), exchange);
     if (!stored)

@@ -274,6 +274,11 @@ Result<EndpointOptions> read_endpoint(const Config& config, const Registry& regi
   if (!read) return read.error();
   if (out.broker.connection_name.empty()) out.broker.connection_name = "drom " + out.uri;
   read_consumer(config, out.topology, out.consumer);
+  if (out.consumer.has_dead_letters && !out.topology.queues.empty() &&
+      config.given("deadLetterExchange") && !config.given("deadLetterQueue"))
+    return Error(ErrorKind::config,
+                 "deadLetterExchange drops the dead letters unless a queue is bound to it",
+                 "name one in deadLetterQueue, or write deadLetterQueue=none if you bind your own");
   out.sender.uri = out.uri;
   out.sender.broker = out.broker;
   return out;

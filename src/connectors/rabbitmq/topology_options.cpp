@@ -102,14 +102,7 @@ Result<void> read_dead_letters(const Config& config, Topology& out) {
     return Error(ErrorKind::config,
                  "deadLetterQueue and deadLetterRoutingKey need deadLetterExchange");
   }
-  if (out.dead_letter_queue == "none") {
-    out.dead_letter_queue.clear();
-  } else if (out.dead_letter_queue.empty() && out.declare_queues && !out.queues.empty()) {
-    return Error(ErrorKind::config,
-                 "deadLetterExchange drops the dead letters unless a queue is bound to it",
-                 "add deadLetterQueue=" + out.queues.front() +
-                     ".dead, or deadLetterQueue=none if you bind a queue yourself");
-  }
+  if (out.dead_letter_queue == "none") out.dead_letter_queue.clear();
   // Use the key that the queue is bound with; the messages' original keys would not match.
   if (out.dead_letter_routing_key.empty()) out.dead_letter_routing_key = out.dead_letter_queue;
   out.queue_arguments.set("x-dead-letter-exchange", Value(out.dead_letter_exchange));

@@ -28,6 +28,8 @@ int64_t id_of(const Value& row) { return message_number(row.to_text()); }
 
 constexpr size_t kLargePollBytes = 64 << 20;
 constexpr milliseconds kMarkRetry{250};
+constexpr std::chrono::minutes kHoldTime{10};
+constexpr size_t kHeldMax = 10'000;
 constexpr size_t kRowsTogetherMax = 10'000;
 constexpr size_t kBytesTogetherMax = 8 << 20;
 
@@ -281,6 +283,9 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     failures_.listed(rows_, id_at);
     failures_.end_listing();
     const auto waits = [&](size_t row) { return s_.clock.steady() < failures_.due(id_at(row)); };
+    std::erase_if(held_, [&](const auto& one) { return s_.clock.steady() >= one.second; });
+    if (!held_.empty())
+      std::erase_if(rows_, [&](size_t row) { return held_.contains(id_at(row)); });
     if (!stops_)
       failures_.arrange(rows_, id_at);
     else if (!failures_.empty())
@@ -395,12 +400,12 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     if (!missed_ || !repeats_->is_missed_again(row) ||
         moves_position(options_.query, done ? *options_.on_consume : *options_.on_consume_failed))
       return {};
-    return guessed(
-        EvalScope{s_.env, {}, {}}, {Guess::no_effect, "mark-changes-no-row"},
+    if (held_.size() < kHeldMax) held_[id_of(current_)] = s_.clock.steady() + kHoldTime;
+    return Error(
+        ErrorKind::config,
         std::string(done ? "onConsume" : "onConsumeFailed") +
-            " changes no row, and each poll finds that row again",
-        "check its WHERE clause, and that no row-level policy or trigger keeps it from changing the row",
-        options_.where);
+            " changes no row, and each poll finds that row again, so the row is held back",
+        "check its WHERE clause, and that no row-level policy or trigger keeps it from changing the row");
   }
 
   // A list has no fields, so a statement that names them runs for each of its rows.
@@ -465,6 +470,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   SqlOptions options_;
   PollSchedule schedule_;
   SourceFailures failures_;
+  std::map<int64_t, SteadyTime> held_;  // rows that their mark misses, until they run again
   std::shared_ptr<RepeatWatch> repeats_;
   sql::Rows result_;         // of the last poll, with useIterator
   Value list_;               // the same, without it

@@ -121,6 +121,9 @@ class Resolver {
     const bool is_bare = out_.key.size() == 1 && !key.values.is_null() && !key.values.is_object();
     if (is_bare && options_.key_from == KeyFrom::key)
       return fitted(key.values, key.type.get(), place);
+    if (options_.key_from == KeyFrom::key && !key.find(name))
+      fail(ErrorKind::data, "the key of the record does not have the column " + name,
+           "send it with a key, or write keyFrom=row");
     if (deletes && key.values.is_object() && !key.find(name) && change_.before.find(name) &&
         can_be_made_up(change_.before.find(name)))
       fail(ErrorKind::data, "the delete does not seem to have the column " + name + " of the key",

@@ -68,10 +68,11 @@ class PollConsumer final : public Consumer, public Redelivering, public KnowsDue
   }
   DueWork due_work() const override {
     const bool is_held_up = horizon_ && !poll_->awaited.empty();
-    return failures_.due_work().with(
-        {.unmoved_since = is_held_up ? horizon_->ripe_at : kNotWaiting,
-         .last_error = poll_->awaited,
-         .pending = (is_polling_ && horizon_) || schedule_.expects_more(false)});
+    return failures_.due_work()
+        .with({.failing_since = unseen_since_, .last_error = unseen_})
+        .with({.unmoved_since = is_held_up ? horizon_->ripe_at : kNotWaiting,
+               .last_error = poll_->awaited,
+               .pending = (is_polling_ && horizon_) || schedule_.expects_more(false)});
   }
   std::string name_of(const Exchange& exchange) const override {
     if (exchange.delivery == 0) return {};
@@ -209,6 +210,7 @@ class PollConsumer final : public Consumer, public Redelivering, public KnowsDue
     if (!unseen) co_return unseen.error();
     if (!unseen->empty() && *unseen != unseen_) shard_.log.warn(route_.id, *unseen);
     unseen_ = std::move(*unseen);
+    unseen_since_ = unseen_.empty() ? kNotWaiting : std::min(unseen_since_, shard_.clock.steady());
     co_return Result<void>();
   }
 
@@ -347,6 +349,7 @@ class PollConsumer final : public Consumer, public Redelivering, public KnowsDue
 
   int64_t reported_ = 0;  // the last failed row that was logged
   std::string unseen_;    // the last such warning
+  SteadyTime unseen_since_ = kNotWaiting;
   SteadyTime null_check_at_ = SteadyTime::min();
 };
 

@@ -309,12 +309,6 @@ class Faults(Case):
         self.assertEqual(node.stop(), 1, self.cluster.log())
         self.start()
         self.assertEqual(sorted(self.delivered()), ["a,b,c", "a,b,c", "t", "t"])
-        self.assertNotIn("a crash loses", self.cluster.log())
-
-    def test_the_warning_for_groups_in_memory_names_the_repository(self):
-        self.cluster = self.enterContext(Cluster(PROGRAM, self.kind, ROUTES.replace("aggregationRepository: groups", "")))
-        self.start().stop()
-        self.assertRegex(self.cluster.log(), "a crash loses the open groups.*drom.sqlAggregationRepository")
 
     def test_a_damaged_group_is_dead_and_the_next_goes_on(self):
         node = self.start()

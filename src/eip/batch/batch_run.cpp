@@ -80,6 +80,11 @@ async<> BatchRun::finish(Batch& batch) {
 async<size_t> BatchRun::next(std::span<Exchange> rest) {
   // A stream could not be read again after a rollback.
   const bool copies = !plan_.attempted().empty();
+  if (plan_.block) {
+    BatchPace& pace = plan_.block->block.pace;
+    pace.review(scope_.clock.steady());
+    rest = rest.first(std::min(rest.size(), pace.limit()));
+  }
   const BatchOrder::Turn turn = order_.next(rest, [copies](const Exchange& one) {
     return one.failed() || (copies && one.message.stream);
   });
@@ -141,7 +146,12 @@ async<size_t> BatchRun::run_together(std::span<Exchange> some) {
   }
   positions.push_back(some.size());
   SharedAttempt attempt(plan_);
+  const SteadyTime began = scope_.clock.steady();
   if (copies && !work.empty()) co_await attempt.run(work, scope_);
+  if (plan_.block && attempt.met_deadlock()) {
+    const SteadyTime now = scope_.clock.steady();
+    plan_.block->block.pace.deadlocked(some.size(), now - began, now);
+  }
   if (attempt.suspect()) {
     attempt.refused() ? order_.cannot_share() : order_.rolled_back(positions[*attempt.suspect()]);
     co_return 0;

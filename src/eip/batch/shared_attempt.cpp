@@ -120,8 +120,12 @@ async<> SharedAttempt::run_in_transaction(AsyncProcessor& steps, Batch& batch, c
 }
 
 void SharedAttempt::blame_failure(const Batch& batch) {
-  if (const size_t bad = sql::first_at_fault(batch); bad < batch.size())
+  if (const size_t bad = sql::first_at_fault(batch); bad < batch.size()) {
     blame(member_of(batch[bad], bad));
+    // The SQLSTATE class 40 is "transaction rollback".
+    const Error* const error = batch[bad].error.get();
+    met_deadlock_ |= error && error->retryable() && error->type.starts_with("40");
+  }
   // A rollback that one exchange has asked for must not discard the others.
   if (!suspect_ && unit_.rollback_only()) blame(member_of(batch.front()));
 }

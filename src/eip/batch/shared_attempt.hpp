@@ -35,6 +35,7 @@ class SharedAttempt final : public ErrorPolicy {
   // Afterwards either suspect() is set, or the copies count.
   async<> run(Batch& copies, const Scope& scope);
   std::optional<size_t> suspect() const { return suspect_; }
+  bool met_deadlock() const { return met_deadlock_; }
   bool committed() const { return unit_.committed(); }  // for certain
   bool refused() const { return refused_; }             // by the database, for all messages
   // Null unless this member has failed although the commit can stand.
@@ -74,6 +75,7 @@ class SharedAttempt final : public ErrorPolicy {
   std::vector<std::pair<size_t, std::function<void()>>> on_success_;
   std::optional<size_t> suspect_;
   bool refused_ = false;
+  bool met_deadlock_ = false;
   bool ended_ = false;
 };
 

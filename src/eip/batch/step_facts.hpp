@@ -2,6 +2,7 @@
 // graph tell, and a step adds what only it knows. Load time.
 #pragma once
 
+#include "machines/batch_pace.hpp"
 #include "spi/route_graph.hpp"
 
 namespace drom {
@@ -15,6 +16,7 @@ struct StepFacts {
     Location where = {};        // of the option
     bool fails_later = false;   // a send that waits for the commit can fail although that stands
     std::string obstacle = {};  // why its own steps cannot share a transaction
+    mutable BatchPace pace = {};
   };
 
   std::string name;

@@ -205,7 +205,6 @@ TEST_F(AggregateTest, AFullSourceWaitsForTheTimeout) {
 
 TEST_F(AggregateTest, AFullSourceThatMustNotWaitAcknowledgesTheOldest) {
   start_with(group("completionTimeout: 5s, whenSourceIsFull: acknowledge"));
-  EXPECT_TRUE(log->contains("once 8 messages"));
   offer("abcdefghij");
   EXPECT_EQ(acknowledged(), "abc");
   pass();

@@ -16,12 +16,12 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/idempotent_repository.hpp"
 #include "eip/consumer_names.hpp"
+#include "eip/steps/idempotent_consumer/running_keys.hpp"
 #include "expr/guess.hpp"
 #include "observe/counters.hpp"
 #include "rt/completions.hpp"
 #include "rt/failpoint.hpp"
 #include "rt/hold.hpp"
-#include "rt/wait_list.hpp"
 #include "spi/arrival.hpp"
 #include "spi/former_key.hpp"
 #include "spi/load/call_sites.hpp"
@@ -89,30 +89,7 @@ class IdempotentConsumer final : public AsyncProcessor {
     Watch watch = {};
     std::shared_ptr<AckHold> hold = {};  // set if a copy of the message waits in memory
   };
-  // While it lives, the steps run for its key, and other messages with that key await the outcome.
-  class Running {
-   public:
-    Running(IdempotentConsumer& step, const std::string& key, uint64_t serial)
-        : step_(step), entry_(step.running_.try_emplace(key, serial)) {}
-    Running(const Running&) = delete;
-    Running& operator=(const Running&) = delete;
-    ~Running() {
-      if (!entry_.second) return;
-      step_.running_.erase(entry_.first);
-      step_.key_ended_.ring_all();
-    }
-
-   private:
-    IdempotentConsumer& step_;
-    std::pair<std::map<std::string, uint64_t>::iterator, bool> entry_;
-  };
   static constexpr size_t kContentsMax = 16'384;
-
-  // True if another message runs the steps for this key. The parts of one message share its fate.
-  bool runs_elsewhere(const std::string& key, const Exchange& exchange) const {
-    const auto found = running_.find(key);
-    return found != running_.end() && found->second != exchange.serial;
-  }
 
   // The unit of work is atomic, so no key needs to be confirmed or released.
   async<> run_together(Batch& batch, Scope& scope) {
@@ -158,10 +135,8 @@ class IdempotentConsumer final : public AsyncProcessor {
       co_return;
     }
     const bool leases = options_.eager && options_.leases && !exchange.unit;
-    std::optional<Running> running;
-    while (leases && runs_elsewhere(*key, exchange))
-      co_await key_ended_.wait(scope.clock, milliseconds::max());
-    if (leases) running.emplace(*this, *key, exchange.serial);
+    while (leases && running_.is_taken(*key, exchange)) co_await running_.await_change(scope.clock);
+    const RunningKeys::Entry running = leases ? running_.enter(*key, exchange) : nullptr;
     Claim own{*key, leases ? consumer_.stored.leasing(repository_) : repository_};
     const Result<bool> fresh = co_await claim(own, former, exchange);
     if (!fresh) {
@@ -397,8 +372,7 @@ class IdempotentConsumer final : public AsyncProcessor {
   ConsumerName& consumer_;
   IdempotentRepository& repository_;
   std::unique_ptr<Pipeline> children_;
-  std::map<std::string, uint64_t> running_;  // outside of transactions: Exchange::serial by key
-  WaitList key_ended_;
+  RunningKeys running_;
   uint64_t& skipped_;
   uint64_t logged_ = 0;            // the 1st, 2nd, 4th ... duplicate are logged as info
   std::vector<Content> contents_;  // of recent files; a key replaces the one in its slot

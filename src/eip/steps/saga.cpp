@@ -14,9 +14,12 @@
 #include "saga/unnamed.hpp"
 #include "spi/attachments/handling.hpp"
 #include "spi/attachments/recall.hpp"
+#include "spi/load/late_checks.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/saga_service.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/places.hpp"
+#include "spi/traits.hpp"
 
 namespace drom {
 namespace {
@@ -328,11 +331,23 @@ void check_memory(const StepSpec& spec, const Config& config, bool lists_steps,
                                       !registry.names<SagasInMemory>().empty());
   });
   if ((lists_steps ? declared.in_memory : declared.any) || !has_compensation(spec)) return;
-  context.diagnostics().error(
-      "E0517", config.where(),
-      "this saga is kept in memory, so after a crash nothing would be compensated",
-      std::string(lists_steps ? "give it `name` and `correlation`, and " : "") +
-          "declare a bean of type drom.sqlSagaService; one of type drom.memorySagaService accepts the risk");
+  const auto refuse = [where = config.where(), lists_steps](Diagnostics& out) {
+    out.error(
+        "E0517", where,
+        "this saga is kept in memory, so after a crash nothing would be compensated",
+        std::string(lists_steps ? "give it `name` and `correlation`, and " : "") +
+            "declare a bean of type drom.sqlSagaService; one of type drom.memorySagaService accepts the risk");
+  };
+  if (lists_steps) return refuse(context.diagnostics());
+  // Camel's block is refused only where messages from outside can reach it.
+  const RouteGraph& graph = RouteGraph::of(context);
+  LateChecks::of(context).all.emplace_back([refuse, &graph, own = std::string(context.route_id())](
+                                               const LateChecks::Callable&, Diagnostics& out) {
+    for (const auto& [id, route] : graph.routes())
+      if (route.endpoint && !route.is_inline && !route.endpoint->traits().only_clock &&
+          graph.reach(id, false).contains(own))
+        return refuse(out);
+  });
 }
 
 Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context) {

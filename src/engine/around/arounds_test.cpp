@@ -27,7 +27,6 @@ TEST_F(Around, WrongSettingsAreNamedAtLoadTime) {
       {"saga: {sagaService: nope}", "there is no saga service 'nope'"},
       {"saga: {option: [{key: a}]}", "E0202"},
       {"circuitBreaker: {configuration: nope, steps: []}", "no circuit breaker configuration"},
-      {"circuitBreaker: {steps: []}", "requests skip its steps"},
       {"circuitBreaker: {resilience4jConfiguration: {failureRateThreshold: 0}, steps: []}",
        "is no percentage"},
       {"circuitBreaker: {resilience4jConfiguration: {waitDurationInOpenState: 20}, steps: []}",

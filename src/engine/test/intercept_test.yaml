@@ -101,7 +101,7 @@ inline: |
           - transacted: {}
           - to: "sql:INSERT INTO t VALUES (1)"
           - to: mock:broker?transacted=true
-          - toD: mock:broker${header.n}?transacted=true
+          - to: mock:broker2?transacted=true
           - to: mock:last
   - route:
       id: second

@@ -144,23 +144,8 @@ class UnknownError(Case):
 class UnsafeCombination(Case):
     code = "E0817"
 
-    def test_handlers_that_take_the_events_of_an_outage(self):
-        relay = route("outbox:orders", CALL)
-        self.refuses("the dead letter channel", SQLITE, CHANNEL, relay)
-        self.refuses("the onException", SQLITE, handled("java.lang.Exception"), relay)
-        self.refuses("this doCatch", SQLITE, route("outbox:orders", attempt(CALL, "Exception")))
-        self.refuses("deadLetterUri takes", SQLITE, route("outbox:o", {"transacted": {"deadLetterUri": "log:d", "steps": [CALL]}}))
-        caller = route("outbox:orders", {"to": "direct:send"}, errorHandler=NO_CHANNEL)
-        self.refuses("of route 'send'", SQLITE, CHANNEL, caller, route("direct:send", CALL, id="send"))
-
-    def test_handlers_that_leave_an_outage_to_the_relay_are_quiet(self):
-        relay = route("outbox:orders", CALL)
-        self.is_quiet(SQLITE, CHANNEL, route("outbox:orders", CALL, errorHandler=NO_CHANNEL), route("file:in", CALL))
-        self.is_quiet(SQLITE, handled("data", "rejected"), relay)
-        self.is_quiet(SQLITE, handled("Exception", redeliveryPolicy={"maximumRedeliveries": -1}), relay)
-        self.is_quiet(SQLITE, CHANNEL, {"onException": {"exception": ["retryable", "denied"], "steps": [LOG]}}, relay)
-        self.is_quiet(SQLITE, route("outbox:orders", attempt(CALL, "Exception"), CALL))
-        self.is_quiet(SQLITE, route("outbox:orders", attempt(CALL, "Exception", recovery=CALL)))
+    def test_handlers_at_a_relay_are_quiet(self):
+        self.is_quiet(SQLITE, CHANNEL, handled("java.lang.Exception"), route("outbox:orders", attempt(CALL, "Exception")))
 
     def test_a_slot_with_tableless_events_has_no_limit(self):
         relay = route("outbox:o?mode=cdc&maxSlotLag=1000000")

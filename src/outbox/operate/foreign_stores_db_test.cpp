@@ -146,7 +146,7 @@ TEST_P(ForeignStores, AnEditThatAColumnWouldChangeIsRefused) {
 
 TEST_P(ForeignStores, AnEventOfDebeziumIsMendedButNotReplayed) {
   create_debezium();
-  options_ = {{"format", "debezium"}};
+  options_ = {{"format", "debezium"}, {"ordering", "none"}};
   prepare();
   run("INSERT INTO outbox_orders (aggregatetype, aggregateid, type, payload) VALUES ('order', 'a', 'made', '{}')");
   add_trouble(Phase::dead, "a");

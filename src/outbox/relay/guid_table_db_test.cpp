@@ -169,7 +169,7 @@ TEST_P(GuidTableDb, AnOperatorListsAndRepairsItsRows) {
   create();
   add("bad", 1, "a");
   failures["bad"] = 1;
-  start(options({{"maximumAttempts", "1"}}));
+  start(options({{"maximumAttempts", "1"}, {"failurePolicy", "skip"}}));
   ASSERT_TRUE(becomes("SELECT count(*) FROM drom_trouble WHERE status = 'dead'", 1));
   stop();
   add("held", 2, "b");
@@ -214,20 +214,17 @@ TEST_P(GuidTableDb, DebeziumsTableIsRelayedAsItIsWithWarnings) {
   run("INSERT INTO outbox_orders VALUES ('x', 'order', '7', 'T', 'p', $1)",
       {"#today\ntraceparent=" + trace + "\n"});
   run("INSERT INTO outbox_orders VALUES ('x', 'order', '8', 'T', 'p', NULL)");
-  start({{"format", "debezium"}});
+  start({{"format", "debezium"}, {"ordering", "none"}});
   ASSERT_TRUE(becomes("SELECT count(*) FROM outbox_orders", 0));
   EXPECT_EQ(seen.at(0).message.headers.text("traceparent"), trace);
   const std::string said = warnings({{"format", "debezium"}});
-  EXPECT_NE(said.find("neither a counter nor a time"), std::string::npos) << said;
   EXPECT_NE(said.find("no unique index"), std::string::npos) << said;
-  EXPECT_EQ(warnings({{"format", "debezium"}, {"ordering", "none"}}).find("neither"),
-            std::string::npos);
 }
 
 TEST_P(GuidTableDb, ACounterThatRepeatsSendsNothing) {
   run("CREATE TABLE events (id integer, payload text)");
   run("INSERT INTO events VALUES (1, 'a'), (1, 'b')");
-  start({{"format", "mapped"}, {"table", "events"}, {"sentPolicy", "delete"}});
+  start({{"format", "mapped"}, {"table", "events"}, {"sentPolicy", "delete"}, {"idColumn", "id"}});
   EXPECT_TRUE(until([&] { return harness.captured.contains("two rows of table events hold 1"); }));
   EXPECT_EQ(bodies, BodyList{});
 }

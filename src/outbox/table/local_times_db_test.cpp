@@ -27,11 +27,9 @@ class LocalTimesDb : public ForeignDb {
         made + ", " + due + ")");
   }
   static OptionList mapping(const std::string& zone) {
-    OptionList out = {{"format", "mapped"},
-                      {"table", "events"},
-                      {"createdColumn", "made"},
-                      {"availableColumn", "due"},
-                      {"sentColumn", "done"}};
+    OptionList out = {{"format", "mapped"},       {"table", "events"},
+                      {"idColumn", "id"},         {"createdColumn", "made"},
+                      {"availableColumn", "due"}, {"sentColumn", "done"}};
     if (!zone.empty()) out.emplace_back("timeZone", zone);
     return out;
   }

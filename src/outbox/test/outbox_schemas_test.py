@@ -115,7 +115,6 @@ class Schemas(unittest.TestCase):
             relay = self.relay(schema, MAPPED + "sentPolicy=delete")
             until(lambda relay=relay: "got good" in relay.log() and "dead" in relay.log(), f"both rows of {schema}")
         self.assertEqual(self.sql("SELECT resource, row_id FROM drom_trouble ORDER BY 2").split(), ["events|1", "b.events|2"])
-        self.assertRegex(relay.log(), "an inbox will drop a new event.*UUID.*minStandbys")
         relay.kill()
         self.drom("b", "outbox", "retry", "--uri", f"outbox:{MAPPED}sentPolicy=delete", "--state", "dead")
         self.assertEqual(self.sql("SELECT resource FROM drom_trouble"), "events")

@@ -193,7 +193,7 @@ class Scenarios:
         self.write("a", 1, payload="bad")
         self.relay()
         self.arrive(self.write("b"))
-        until(lambda: self.sql("a", "SELECT status FROM outbox_x") == ["dead"], "the dead event")
+        until(lambda: self.sql("a", "SELECT status FROM outbox_x") == ["parked"], "the parked event")
         self.add("late", migrated=False)
         until(lambda: "not migrated" in self.drom("status"), "the report")
         self.assertIn(self.prefix + "a:1", self.drom("dlq", "list", "--all"))
@@ -418,7 +418,8 @@ class Schemas(InSchemas, unittest.TestCase):
       - transacted: {{}}
       - idempotentConsumer: {{ header: eventId, idempotentRepository: inbox, steps: [to: "sql:DELETE FROM t"] }}
       - idempotentConsumer: {{ header: id, idempotentRepository: inbox, steps: [log: b] }}
-      - aggregate: {{ correlationExpression: {{ header: id }}, aggregationStrategy: GroupedBody, completionTimeout: 1s, steps: [log: c] }}
+      - aggregate: {{ correlationExpression: {{ header: id }}, aggregationStrategy: GroupedBody, completionTimeout: 1s,
+                      whenSourceIsFull: acknowledge, steps: [log: c] }}
 {others}""")
         ran = subprocess.run([sys.argv[1], "validate", path], capture_output=True, text=True)
         return ran.returncode, sorted(re.findall(r"all tenants share this (\w+)",

@@ -52,13 +52,13 @@ tests:
       - advance: 5m
     expect:
       mocks: { out: { count: 3, bodiesInAnyOrder: [a1, a2, b1] } }
-  - name: a wrong event is dead at once and does not come again
+  - name: a wrong event is parked at once and does not come again
     mocks: { out: { failNext: 1, error: data } }
     do:
       - send: { to: direct:put, body: bad, headers: { key: a } }
       - advance: 1h
       - send: { to: direct:states }
-        expect: { body: [{ status: dead, n: 1 }] }
+        expect: { body: [{ status: parked, n: 1 }] }
     expect:
       mocks: { out: { count: 0 } }
       routes: { relay: { failed: 1 } }

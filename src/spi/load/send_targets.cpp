@@ -24,25 +24,31 @@ Producer& behind_interceptors(Producer& producer) {
 
 // What runs in the transactions that one route opens.
 struct Transactions {
-  std::set<std::string> writes;  // data sources
+  std::set<std::string> writes, uses;  // data sources
   std::vector<size_t> calls;
 };
 
 Transactions transactions_of(const RouteGraph::Route& route, const RouteGraph& graph) {
   Transactions out;
   std::set<const RouteGraph::Route*> called;
+  const auto enter = [&](const RouteGraph::Route& inner) {
+    if (!inner.is_inline || !called.insert(&inner).second) return;
+    out.writes.insert(inner.writes.begin(), inner.writes.end());
+    // Its error handlers act outside of the transaction.
+    for (size_t i = inner.body; i < inner.calls.end; ++i) out.calls.push_back(i);
+  };
   for (size_t i = route.calls.begin; i < route.calls.end; ++i)
     if (graph.calls()[i].in_unit) out.calls.push_back(i);
   if (!out.calls.empty()) out.writes = route.writes;
   for (size_t next = 0; next < out.calls.size(); ++next) {
-    for (const RouteGraph::Route* const inner :
-         graph.consumers(graph.calls()[out.calls[next]].source)) {
-      if (!inner->is_inline || !called.insert(inner).second) continue;
-      out.writes.insert(inner->writes.begin(), inner->writes.end());
-      // Its error handlers act outside of the transaction.
-      for (size_t i = inner->body; i < inner->calls.end; ++i) out.calls.push_back(i);
-    }
+    const RouteGraph::Call& call = graph.calls()[out.calls[next]];
+    if (call.producer) out.uses.insert(call.producer->data_source());
+    if (call.tapped) continue;
+    for (const RouteGraph::Route* const inner : graph.consumers(call.source)) enter(*inner);
+    if (call.kind == RouteGraph::Call::Kind::listed && call.source.empty())
+      for (const auto& [id, inner] : graph.routes()) enter(inner);
   }
+  out.uses.insert(out.writes.begin(), out.writes.end());
   return out;
 }
 
@@ -74,19 +80,29 @@ void SendTargets::plan(BuildContext& context) {
   if (offers_.empty()) return;
   RouteGraph& graph = RouteGraph::of(context);
   std::set<std::string> needed;
+  for (const auto& [name, begin] : offers_)
+    if (!begin) needed.insert(name);
+  std::vector<Transactions> all;
   for (const auto& [id, route] : graph.routes()) {
-    const Transactions found = transactions_of(route, graph);
-    const auto is_offered = [this](const std::string& name) { return keeps_sends(name); };
-    if (std::ranges::none_of(found.writes, is_offered)) continue;
-    for (const size_t index : found.calls) {
-      RouteGraph::Call& call = graph.calls()[index];
-      if (call.kind == RouteGraph::Call::Kind::computed)
-        computing_.emplace(call.caller->id, call.step);
-      if (call.deferred.empty()) continue;
-      if (call.producer->traits().stands_in && kept_.empty()) continue;
-      capture(call, context.diagnostics());
-      needed.insert(found.writes.begin(), found.writes.end());
+    const Transactions& found = all.emplace_back(transactions_of(route, graph));
+    for (const std::string& name : found.writes) {
+      if (!keeps_sends(name)) continue;
+      for (const size_t index : found.calls) {
+        const RouteGraph::Call& call = graph.calls()[index];
+        if (call.kind == RouteGraph::Call::Kind::computed)
+          computing_.emplace(call.caller->id, call.step);
+        if (!call.deferred.empty() && !call.producer->traits().stands_in) needed.insert(name);
+      }
     }
+  }
+  // Once a data source has an outbox, its transactions that only read store their sends too.
+  for (const Transactions& found : all) {
+    if (std::ranges::none_of(found.uses,
+                             [&](const std::string& name) { return needed.contains(name); }))
+      continue;
+    for (const size_t index : found.calls)
+      if (!graph.calls()[index].deferred.empty())
+        capture(graph.calls()[index], context.diagnostics());
   }
   for (const auto& [name, begin] : offers_)
     if (begin && needed.contains(name)) begin();

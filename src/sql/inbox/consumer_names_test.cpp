@@ -114,48 +114,6 @@ TEST_F(ConsumerNamesTest, ReportsKeysThatARenameHasStranded) {
   EXPECT_FALSE(Service(file, route("direct:b", inbox(), "before")).warns());
 }
 
-class InboxChecksTest : public testing::EngineTest {
- protected:
-  // The codes of the warnings.
-  std::string load(const std::string& routes, const std::string& source_options = "") {
-    yaml = "- beans:\n  - {name: db, type: drom.sqlite, properties: {" + source_options +
-           " file: ':memory:'}}\n  - {name: inbox, type: drom.sqlIdempotentRepository}\n" + routes;
-    EXPECT_EQ(build(), "");
-    std::string out;
-    for (const auto& one : engine.diagnostics().items()) out += one.code;
-    return out;
-  }
-  static std::string once(const std::string& options, const std::string& target) {
-    return "{idempotentConsumer: {" + options +
-           " header: id, idempotentRepository: inbox, steps: [{to: '" + target + "'}]}}";
-  }
-  static std::string unit(const std::string& steps) {
-    return "{transacted: {steps: [" + steps + "]}}";
-  }
-  const std::string sending = drom::route("timer:a", unit(once("", "direct:b"))) +
-                              drom::route("direct:b", "{to: 'file:out'}");
-};
-
-TEST_F(InboxChecksTest, WarnsOfAnEagerKeyOutsideATransaction) {
-  EXPECT_EQ(load(drom::route("timer:a", "{to: 'direct:b'}") +
-                 drom::route("direct:b", once("", "file:out"))),
-            "E0512");
-}
-
-TEST_F(InboxChecksTest, WarnsOfADeferredSendAlsoInACalledRoute) {
-  EXPECT_EQ(load(sending), "E0513");
-}
-
-TEST_F(InboxChecksTest, AcceptsCapturedSends) { EXPECT_EQ(load(sending, "outbox: sends,"), ""); }
-
-TEST_F(InboxChecksTest, AcceptsWhatLosesNothingOrSaysSo) {
-  EXPECT_EQ(load(drom::route("timer:a", unit("{to: 'direct:b'}, {to: 'file:out'}")) +
-                 drom::route("direct:b", once("", "sql:SELECT 1")) +
-                 drom::route("timer:c", once("eager: false,", "file:out") + ", " +
-                                            once("eager: true,", "file:out"))),
-            "");
-}
-
 TEST_F(ConsumerNamesTest, RecordsTheRetentionInTheDatabase) {
   EXPECT_EQ(Service(file, "").ask("direct:keep"), "2592000000");
 }

@@ -11,10 +11,6 @@ constexpr milliseconds kTerm{10'000};
 constexpr milliseconds kRenewAfter{2000};
 constexpr milliseconds kAskAgain{50};
 
-std::string lease_name(std::string_view consumer, std::string_view key) {
-  return call_digest(consumer, key);
-}
-
 List row_of(const std::string& name) { return {Value(kLeases), Value(name)}; }
 
 }  // namespace
@@ -26,6 +22,10 @@ LeasedKeys::LeasedKeys(IdempotentRepository& keys, sql::Database& database, Stat
   has_rows_ = !syntax.embedded;
   remove_expired_ =
       sql_.remove + " AND " + syntax.older_than_ms("created_at", sql::ColumnKind::instant, "$3");
+}
+
+std::string LeasedKeys::lease_name(std::string_view consumer, std::string_view key) const {
+  return call_digest(sql_.shared_consumer.empty() ? consumer : sql_.shared_consumer, key);
 }
 
 async<Result<void>> LeasedKeys::acquire(std::string name) {

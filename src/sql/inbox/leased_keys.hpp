@@ -18,6 +18,7 @@ class LeasedKeys final : public IdempotentRepository {
   struct Statements {
     std::string insert;  // unless it is known
     std::string remove;
+    std::string shared_consumer;  // if not empty, all consumers have the keys of this one
   };
   // `keys` stores the keys. It, `database` and `clock` outlive this object.
   LeasedKeys(IdempotentRepository& keys, sql::Database& database, Statements statements,
@@ -43,6 +44,7 @@ class LeasedKeys final : public IdempotentRepository {
     SteadyTime written_at = SteadyTime::max();  // max: it has no row
   };
 
+  std::string lease_name(std::string_view consumer, std::string_view key) const;
   async<Result<void>> acquire(std::string name);
   async<> release(std::string name);
 

@@ -117,7 +117,8 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
     return leased_ ? *leased_ : self;
   }
   LeasedKeys& enable_leases(Clock& clock) {
-    return leased_.emplace(*this, database_, LeasedKeys::Statements{insert_, remove_}, clock);
+    return leased_.emplace(*this, database_, LeasedKeys::Statements{insert_, remove_, consumer_},
+                           clock);
   }
 
   void await_renewal() override { ++*awaited_renewals; }
@@ -172,6 +173,14 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
     const Result<sql::Rows> rows = co_await database_.execute(insert_, parameters(kAliases, alias));
     if (!rows) co_return rows.error();
     co_return Result<void>();
+  }
+
+  async<std::string> source_of(std::string consumer) override {
+    List key{Value(table_), Value(std::move(consumer))};
+    const Result<sql::Rows> rows = co_await database_.execute(
+        "SELECT source FROM drom_inbox_info WHERE inbox = $1 AND consumer = $2", std::move(key));
+    co_return rows && !rows->rows.empty() ? rows->rows[0][0].to_text()
+                                          : "";  // the table is optional
   }
 
   async<Names> consumers_of(std::string source, std::string consumer) override {

@@ -115,7 +115,7 @@ class RowSecurity(Limited):
             GRANT USAGE ON SCHEMA t_1 TO {self.user}; GRANT ALL ON t_1.outbox_x, "Events" TO {self.user}""")
         self.secure("t_1.outbox_x", '"Events"')
         routes = BEANS + ('- from: { uri: "outbox:x?tenants=t_*", steps: [log: got] }\n'
-                          '- from: { uri: "outbox:y?format=debezium&table=Events", steps: [log: got] }')
+                          '- from: { uri: "outbox:y?format=debezium&table=Events&ordering=none", steps: [log: got] }')
         self.cluster.sql("\n" + self.drom("ddl", self.file(routes), "--grant", self.user, *login).replace(" Events ", ' "Events" '))
         both = FINDING + 'public."Events", t_1.outbox_x from'
         self.assertIn(both, self.doctor(routes, *login))

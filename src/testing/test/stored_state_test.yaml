@@ -50,7 +50,7 @@ tests:
     do:
       - send: { to: "outbox:orders", key: a }
       - send: { to: "outbox:orders", key: b }
-    expect: { outbox: { orders: { events: [{ key: a, state: dead }, { key: b, state: sent }] } } }
+    expect: { outbox: { orders: { events: [{ key: a, state: parked }, { key: b, state: sent }] } } }
   - name: a query is repeated until it holds
     do:
       - sql: INSERT INTO stock VALUES ('tea', 1)

@@ -488,7 +488,8 @@ class Validate(unittest.TestCase):
         for steps, more, finding in WRONG:
             with self.subTest(finding), data_folder() as data:
                 text = (ROUTES + more).replace("STEPS", steps).replace("URL/", "mock:").replace(", SETTINGS", "")
-                pathlib.Path(data, "r.yaml").write_text(text.replace("BEAN", Database("sqlite", data).bean))
+                bean = Database("sqlite", data).bean.replace("properties: {", "properties: {outbox: none, ")
+                pathlib.Path(data, "r.yaml").write_text(text.replace("BEAN", bean))
                 done = subprocess.run([DROM, "validate", data], capture_output=True, text=True)
                 self.assertEqual(done.returncode, 78, done.stderr)
                 self.assertIn(finding, done.stderr)

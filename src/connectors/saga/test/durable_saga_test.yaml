@@ -2,7 +2,7 @@ inline: |
   - beans:
       - name: db
         type: drom.sqlite
-        properties: { file: ":memory:", init: "CREATE TABLE t (n INTEGER)" }
+        properties: { file: ":memory:", init: "CREATE TABLE t (n INTEGER)", outbox: none }
       - { name: sagas, type: drom.sqlSagaService, properties: { maxRetryAttempts: 3, retryDelay: 1m } }
   - from:
       uri: direct:order

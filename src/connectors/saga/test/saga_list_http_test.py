@@ -10,6 +10,7 @@ from service import Service, data_folder, free_port
 
 PROGRAM = ""
 ROUTES = """
+- beans: [{ name: sagas, type: drom.memorySagaService }]
 - from:
     uri: platform-http:/trip
     steps:

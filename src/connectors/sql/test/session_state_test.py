@@ -144,14 +144,14 @@ class SessionState(unittest.TestCase):
                     self.assertEqual((node.request("/read0"), node.request("/session")), before, path)
 
     @unittest.skipUnless("DROM_TEST_POSTGRES_POOLER" in os.environ, "no PgBouncer")
-    def test_behind_a_pooler_it_stays_with_a_warning(self):
+    def test_behind_a_pooler_it_is_refused(self):
         with Cluster(PROGRAM, "postgres", route("read0", "SELECT 1") + route("set", "SET app.unread = 1")) as cluster:
             file = cluster.folder / "routes.yaml"
             file.write_text(file.read_text().replace(os.environ["DROM_TEST_POSTGRES"], os.environ["DROM_TEST_POSTGRES_POOLER"]))
             node = self.start(cluster, "poolSize: 1")
             self.assertNotIn("warning", cluster.log())
-            self.assertLess(node.request("/set")[0], 300)
-            cluster.until(lambda: "hidden-session-state" in cluster.log(), "the warning")
+            self.assertGreaterEqual(node.request("/set")[0], 400)
+            cluster.until(lambda: "the next client meets it" in cluster.log(), "the cause")
 
     def test_a_temporary_table_of_sqlite_ends_with_its_block(self):
         cart = route("read0", "CREATE TEMP TABLE IF NOT EXISTS cart (n int UNIQUE)", "INSERT INTO cart SELECT n FROM own",

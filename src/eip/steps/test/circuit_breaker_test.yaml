@@ -210,7 +210,7 @@ tests:
     expect:
       mocks: { target: { count: 2 } }
       log: ["is CLOSED"]
-  - name: without a fallback a request passes an open breaker and a one-way message fails
+  - name: without a fallback an open breaker fails a request and a one-way message
     mocks: { target: { failNext: 2, error: transient } }
     do:
       - send: { to: direct:bare, body: x }
@@ -218,7 +218,7 @@ tests:
       - send: { to: direct:bare, body: x }
         expect: { error: transient }
       - send: { to: direct:bare, body: x }
-        expect: { body: x OPEN true }
+        expect: { error: CallNotPermittedException }
       - send: { to: direct:bare, body: x, pattern: InOnly }
         expect: { error: CallNotPermittedException }
     expect:

@@ -1,5 +1,6 @@
 # A saga of sagaSteps without a name runs in memory.
 inline: |
+  - beans: [{ name: sagas, type: drom.memorySagaService }]
   - route:
       id: trip
       from:
