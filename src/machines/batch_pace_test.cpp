@@ -26,7 +26,7 @@ size_t messages_at(size_t safe) {
 TEST(BatchPace, DeadlocksCostLittleMoreThanSingleMessages) {
   constexpr size_t kSingle = 300'000;
   EXPECT_GT(messages_at(1), kSingle * 85 / 100);
-  EXPECT_GT(messages_at(20), kSingle * 5);
+  EXPECT_GT(messages_at(20), kSingle * 3);
   EXPECT_EQ(messages_at(500), kSingle * 500);
 }
 

@@ -53,6 +53,7 @@ void TargetWatch::let_all_go() {
 void TargetWatch::sent(SteadyTime now) {
   sent_since_denial_ = true;
   ++round_.sent;
+  ++sends_;
   began_to_fail_ = refusals_ = 0;
   sent_since_ = std::min(sent_since_ + 1, kWorks);
   if (denies_all_) pause_until_ = std::min(pause_until_, now);
@@ -88,9 +89,14 @@ TargetWatch::Cause TargetWatch::cause_of(int64_t row, bool suspect) {
 
 milliseconds TargetWatch::note_failure(int64_t row, SteadyTime now) {
   if (first_failures_.size() >= kRememberedMax) first_failures_.clear();
-  const auto [at, first] = first_failures_.try_emplace(row, now);
+  const auto [at, first] = first_failures_.try_emplace(row, FirstFailure{now, sends_});
   if (first && !several_began_to_fail()) ++began_to_fail_;
-  return std::chrono::floor<milliseconds>(now - at->second);
+  return std::chrono::floor<milliseconds>(now - at->second.at);
+}
+
+bool TargetWatch::sent_after(int64_t row) const {
+  const auto first = first_failures_.find(row);
+  return first != first_failures_.end() && first->second.sends < sends_;
 }
 
 bool TargetWatch::note_refusal() {

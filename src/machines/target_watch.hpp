@@ -41,6 +41,8 @@ class TargetWatch {
   }
   // Returns the time since the first failure of `row`.
   milliseconds note_failure(int64_t row, SteadyTime now);
+  // True if any row has been sent since the first failure of `row`.
+  bool sent_after(int64_t row) const;
   // True if two rows have failed for the first time since a row was sent.
   bool several_began_to_fail() const { return began_to_fail_ >= 2; }
   // Records a row that found no room. True if many have, and none was sent between them.
@@ -89,7 +91,12 @@ class TargetWatch {
   std::optional<int64_t> failing_;  // the row that failed last
   bool others_fail_ = false;
   int sent_since_ = 0;  // since a row other than `failing_` failed
-  std::unordered_map<int64_t, SteadyTime> first_failures_;
+  uint64_t sends_ = 0;
+  struct FirstFailure {
+    SteadyTime at;
+    uint64_t sends;
+  };
+  std::unordered_map<int64_t, FirstFailure> first_failures_;
   int began_to_fail_ = 0;
   int refusals_ = 0;
   struct Round {  // the outcomes during one wait of full()

@@ -70,8 +70,9 @@ Cause cause_of(const Error& error, const MessageState& message, const RetryRules
                        (rules.suspects_thrown_kinds && error.type == to_string(error.kind));
   const Cause cause = target.cause_of(message.id, suspect);
   // A code that is in no table says even less against a lone message than a 500 does.
-  const bool counts_lone = rules.counts_lone_suspect && error.reason != ErrorReason::unknown;
-  if (!suspect || !counts_lone) return cause;
+  const bool counts = error.reason == ErrorReason::unknown ? target.sent_after(message.id)
+                                                           : rules.counts_lone_suspect;
+  if (!suspect || !counts) return cause;
   return target.several_began_to_fail() ? Cause::target : Cause::row;
 }
 

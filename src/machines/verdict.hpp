@@ -4,7 +4,7 @@
 // A message is given up only for its own faults. A target that is unreachable, failing, full or
 // denies everything costs a message no attempt. The outcomes of other messages tell the two apart,
 // so a source also reports each success to its TargetWatch. An unknown error (base/error_reason.hpp)
-// counts unless other messages fail too.
+// counts once another message has got through, unless others fail too.
 #pragma once
 
 #include <cstdint>

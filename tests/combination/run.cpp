@@ -108,8 +108,9 @@ class Run {
 
  private:
   Violations play() {
-    if (!start("first.db")) return {{"loads", "the routes do not start"}};
+    const bool started = start("first.db");
     said_at_start_ = world_.story;
+    if (!started) return {{"loads", "the routes do not start"}};
     if (!run_until_quiet()) return {{"loads", "the routes do not start again"}};
     // A permit or a connection that was not returned stops a last message, or a last write.
     world_.add_input();

@@ -20,7 +20,7 @@ inline: |
       steps:
         - idempotentConsumer: { simple: "${body}", idempotentRepository: a, steps: [{ to: "mock:a" }] }
         - idempotentConsumer: { simple: "${body}", idempotentRepository: b, steps: [{ to: "mock:b" }] }
-        - idempotentConsumer: { simple: "${body}", idempotentRepository: c, steps: [{ to: "mock:c" }] }
+        - idempotentConsumer: { simple: "${body}", idempotentRepository: c, eager: true, steps: [{ to: "mock:c" }] }
         - to: "one:SELECT min(consumer) || ' {{bean:a.getProcessorName}}' FROM drom_inbox"
 tests:
   - name: repositories with one processorName share their keys

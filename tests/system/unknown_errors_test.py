@@ -20,7 +20,7 @@ INSERT = '- to: "sql:INSERT INTO got (text) VALUES (:#${body})?dataSource=#targe
 TABLES = "CREATE TABLE got (text varchar(20)); CREATE TABLE refused (pattern varchar(20))"
 REFUSES = "EXISTS (SELECT 1 FROM refused WHERE NEW.text LIKE pattern)"
 MARK_FAILED = "&onConsumeFailed=UPDATE work SET state = 'failed' WHERE id = :#id"
-FAST = "&maximumAttempts=2&initialDelay=20ms"
+FAST = "&maximumAttempts=2&initialDelay=20ms&failurePolicy=skip"
 
 
 class Target(unittest.TestCase):
@@ -85,14 +85,19 @@ class AllDrivers:
 
     def test_an_event_that_fails_while_others_pass_is_given_up(self):
         self.bad_ones("outbox", FAST, ["a-bad", "a-2", "b-1", "c-1"])
-        self.assertEqual(self.errors(), 2)
+        self.assertIn(self.errors(), (2, 3))  # a failure counts once another event has passed
 
     def test_two_bad_events_are_given_up_after_one_has_passed(self):
         self.bad_ones("outbox", FAST, ["a-bad", "b-bad", "c-1", "a-2", "b-2"])
 
-    def test_events_that_nothing_can_pass_use_up_their_attempts_in_turn(self):
-        self.bad_ones("outbox", FAST + "&ordering=total", ["a-1", "b-bad", "c-bad", "d-1"])
-        self.assertEqual(self.errors(), 4)
+    def test_an_event_that_nothing_can_pass_keeps_its_attempts(self):
+        self.start("outbox", FAST + "&ordering=total")
+        self.refuse("%bad%")
+        self.service.send(["a-1", "b-bad", "c-1"])
+        until(lambda: self.errors() >= 4, "more failures than attempts", 0.1)
+        self.assertEqual(self.got(), ["a-1"])
+        self.refuse(None)
+        until_equal(self.got, ["a-1", "b-bad", "c-1"], pause=0.1)
 
 
 class Mariadb(AllDrivers, Target):

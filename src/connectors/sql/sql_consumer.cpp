@@ -51,10 +51,9 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   // One at a time, unless the route asks for batches: onConsume of a row comes before the next row
   // starts, and may end the poll.
   ConsumerTraits traits() const override {
-    const bool several = options_.use_iterator && !options_.break_batch;
     const bool stops = stops_at_failure();
     return {.keyed = stops,
-            .together_max = several ? kRowsTogetherMax : 1,
+            .together_max = options_.use_iterator && !options_.break_batch ? kRowsTogetherMax : 1,
             .overtakes = !stops,
             .reports_reads = true};
   }
@@ -284,8 +283,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     failures_.end_listing();
     const auto waits = [&](size_t row) { return s_.clock.steady() < failures_.due(id_at(row)); };
     std::erase_if(held_, [&](const auto& one) { return s_.clock.steady() >= one.second; });
-    if (!held_.empty())
-      std::erase_if(rows_, [&](size_t row) { return held_.contains(id_at(row)); });
+    std::erase_if(rows_, [&](size_t row) { return !held_.empty() && held_.contains(id_at(row)); });
     if (!stops_)
       failures_.arrange(rows_, id_at);
     else if (!failures_.empty())

@@ -211,9 +211,9 @@ TEST_F(AggregateTest, AFullSourceThatMustNotWaitAcknowledgesTheOldest) {
   EXPECT_EQ(bodies("out"), "abcdefghij");
 }
 
-TEST_F(AggregateTest, TheStartWarnsOfAWindowThatIsTooSmall) {
-  start_with(group("completionSize: 9"));
-  EXPECT_TRUE(log->contains("a crash loses the open groups of aggregate in route 'main'"));
+TEST_F(AggregateTest, AGroupThatMayAcknowledgeEarlyOutgrowsTheWindow) {
+  start_with(
+      group("completionSize: 9, whenSourceIsFull: acknowledge, forceCompletionOnStop: false"));
   offer("abcdefghij");
   EXPECT_EQ(bodies("out"), "abcdefghi");
   engine.stop_now();

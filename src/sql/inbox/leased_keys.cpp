@@ -16,8 +16,12 @@ List row_of(const std::string& name) { return {Value(kLeases), Value(name)}; }
 }  // namespace
 
 LeasedKeys::LeasedKeys(IdempotentRepository& keys, sql::Database& database, Statements statements,
-                       Clock& clock)
-    : keys_(keys), database_(database), sql_(std::move(statements)), clock_(clock) {
+                       Leases& leases, Clock& clock)
+    : keys_(keys),
+      database_(database),
+      sql_(std::move(statements)),
+      leases_(leases),
+      clock_(clock) {
   const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
   has_rows_ = !syntax.embedded;
   remove_expired_ =

@@ -20,9 +20,17 @@ class LeasedKeys final : public IdempotentRepository {
     std::string remove;
     std::string shared_consumer;  // if not empty, all consumers have the keys of this one
   };
-  // `keys` stores the keys. It, `database` and `clock` outlive this object.
+  struct Lease {
+    uint64_t owner;                             // Exchange::serial
+    SteadyTime written_at = SteadyTime::max();  // max: it has no row
+  };
+  using Leases = std::map<std::string, Lease>;
+  // Repositories of one table have their leases in common.
+  using LeasesOfTables = std::map<std::pair<const sql::Database*, std::string>, Leases>;
+
+  // `keys` stores the keys. All that is referred to outlives this object.
   LeasedKeys(IdempotentRepository& keys, sql::Database& database, Statements statements,
-             Clock& clock);
+             Leases& leases, Clock& clock);
 
   // Waits for a key that another process has leased, because that process can be dead.
   async<Result<bool>> add(std::string_view consumer, std::string_view key,
@@ -39,11 +47,6 @@ class LeasedKeys final : public IdempotentRepository {
   async<Result<milliseconds>> renew();
 
  private:
-  struct Lease {
-    uint64_t owner;                             // Exchange::serial
-    SteadyTime written_at = SteadyTime::max();  // max: it has no row
-  };
-
   std::string lease_name(std::string_view consumer, std::string_view key) const;
   async<Result<void>> acquire(std::string name);
   async<> release(std::string name);
@@ -52,9 +55,9 @@ class LeasedKeys final : public IdempotentRepository {
   sql::Database& database_;
   Statements sql_;
   std::string remove_expired_;
+  Leases& leases_;
   Clock& clock_;
   bool has_rows_;  // false also for a table of the user's without created_at
-  std::map<std::string, Lease> leases_;
 };
 
 }  // namespace drom

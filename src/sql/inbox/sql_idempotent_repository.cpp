@@ -116,9 +116,11 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   IdempotentRepository& leasing(IdempotentRepository& self) override {
     return leased_ ? *leased_ : self;
   }
-  LeasedKeys& enable_leases(Clock& clock) {
+  LeasedKeys& enable_leases(BuildContext& context) {
+    auto& leases = context.shared<LeasedKeys::LeasesOfTables>(
+        [] { return std::make_shared<LeasedKeys::LeasesOfTables>(); });
     return leased_.emplace(*this, database_, LeasedKeys::Statements{insert_, remove_, consumer_},
-                           clock);
+                           leases[{&database_, table_}], context.clock());
   }
 
   void await_renewal() override { ++*awaited_renewals; }
@@ -357,7 +359,7 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   const auto repository =
       std::make_shared<SqlIdempotentRepository>(**database, table, config.text("processorName"));
   context.registry().bind<IdempotentRepository>(name, repository);
-  LeasedKeys& leases = repository->enable_leases(context.clock());
+  LeasedKeys& leases = repository->enable_leases(context);
   // Not on first use: that is inside a transaction, which would have to wait for itself.
   const bool creates =
       config.flag(config.has("createTableIfNotExists") ? "createTableIfNotExists" : "createTable");

@@ -19,4 +19,4 @@ tests:
       - send: { to: direct:order, body: tea, pattern: InOnly }
     expect:
       mocks: { out: { bodies: [tea] } }
-      routes: { outbox-sends: { completed: 1 } }
+      routes: { outbox-shop_sends: { completed: 1 } }

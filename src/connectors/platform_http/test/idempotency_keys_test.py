@@ -183,10 +183,10 @@ class Sqlite(unittest.TestCase):
         for status in (401, 403, 408, 409, 425, 429, 500, 503):
             self.assertEqual(self.post(self.a, X_Status=status)[0], status)
         self.assertEqual(self.post(self.a, X_Fail="transient")[0], 503)
-        refusal = self.post(self.b, X_Fail="data")
-        self.assertEqual(refusal[0], 400)
-        self.assert_replay(refusal, self.post(self.a))
-        self.assertEqual(self.effects(), 0)
+        self.assertEqual((self.post(self.b, X_Fail="data")[0], self.effects()), (400, 0))
+        done = self.post(self.a)
+        self.assert_replay(done, self.post(self.b))
+        self.assertEqual(done[0], 201)
 
     def test_calls_behind_carry_a_key_that_is_derived_from_key_and_caller(self):
         keys = []

@@ -47,12 +47,12 @@ tests:
       - { send: { route: pay, headers: { Idempotency-Key: a } }, expect: { body: 1 paid } }
       - { send: { route: pay, headers: { Idempotency-Key: a } }, expect: { body: 1 paid } }
     expect: { routes: { pay: { redelivered: 1 } } }
-  - name: the answer of an error handler is kept, and the effect is not
+  - name: a refusal that has written nothing is not kept
     mocks: { bank: { failNext: 1, error: rejected } }
     do:
-      - { send: { route: pay, headers: { Idempotency-Key: a } }, expect: { body: declined } }
       - { send: { route: pay, headers: { Idempotency-Key: a } }, expect: { body: declined, headers: { CamelHttpResponseCode: 402 } } }
       - { send: { to: "direct:count" }, expect: { body: 0 paid } }
+      - { send: { route: pay, headers: { Idempotency-Key: a } }, expect: { body: 1 paid } }
   - name: a slow request renews its lease
     do:
       - { send: { route: slow, headers: { Idempotency-Key: a } }, expect: { body: 1 } }

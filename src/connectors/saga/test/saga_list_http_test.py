@@ -47,7 +47,7 @@ class ListOfCalls(unittest.TestCase):
                              [("flight", "rome", "1/do"), ("hotel", "rome", "2/do"), ("unflight", "rome", "1/undo")] * 2)
             self.assertEqual(len({saga for _, _, saga, _ in calls}), 2)
             with urllib.request.urlopen(f"http://127.0.0.1:{management}/metrics", timeout=10) as answer:
-                self.assertIn('drom_saga_compensated_total{service="memory"} 2', answer.read().decode())
+                self.assertIn('drom_saga_compensated_total{service="sagas"} 2', answer.read().decode())
 
 
 if __name__ == "__main__":

@@ -153,7 +153,7 @@ class Polls(unittest.TestCase):
         init = "CREATE TABLE IF NOT EXISTS orders (id integer PRIMARY KEY); CREATE TABLE IF NOT EXISTS copies (route text, id int)"
         test = {"routes": "routes.yaml",
                 "tests": [{"name": "a", "do": [{"send": {"to": "sql:INSERT INTO orders VALUES (1), (2)"}}, {"advance": "5s"}]}]}
-        for stored, passes in ({"outbox": "sends"}, True), ({}, False):
+        for stored, passes in ({"outbox": "sends"}, True), ({"outbox": "none"}, False):
             db = self.database("sqlite", "")
             beans = [{"name": "db", "type": "drom.sqlite", "properties": {"file": "proved.db", "init": init, **stored}}]
             block = {"transacted": {"steps": [*copying("a")["transacted"]["steps"], {"marshal": {"json": {}}}, send]}}

@@ -2,4 +2,4 @@
     from:
       uri: kafka:orders?groupId=billing
       steps:
-        - to: kafka:invoices?autoOffsetReset=earliest
+        - to: kafka:invoices?autoOffsetReset=latest
