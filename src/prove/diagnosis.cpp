@@ -229,7 +229,7 @@ std::string_view advice(Cause cause) {
     case Cause::send_outside:
       return "The commit and this send are two acts, and nothing repeats the second. Move the send into the `transacted` block, through an outbox.";
     case Cause::send_after_commit:
-      return "This send waits for the commit, and nothing repeats it after that. Give the data source `outbox: sends`, or send through an outbox.";
+      return "This send waits for the commit, and nothing repeats it after that. Remove `outbox: none` from the data source, or send through an outbox.";
     case Cause::swallowed_error:
       return "The error is handled, but nothing keeps the message. Send it through an outbox, or to a dead letter endpoint.";
     case Cause::random_id:

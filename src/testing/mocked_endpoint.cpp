@@ -1,5 +1,6 @@
 #include "testing/mocked_endpoint.hpp"
 
+#include <climits>
 #include "drom/sql/database.hpp"
 #include "spi/attachments/exchange_transactions.hpp"
 #include "spi/call_record.hpp"
@@ -57,9 +58,10 @@ class MockedProducer final : public StandInProducer {
 // With `answers` it serves `poll`, and does not wait.
 class MockedConsumer final : public Consumer {
  public:
-  MockedConsumer(Clock& clock, std::shared_ptr<const Answers> answers)
-      : clock_(clock), answers_(std::move(answers)) {}
+  MockedConsumer(Clock& clock, std::shared_ptr<const Answers> answers, size_t window = 0)
+      : clock_(clock), answers_(std::move(answers)), window_(window) {}
 
+  ConsumerTraits traits() const override { return {.unsettled_max = window_}; }
   async<Result<void>> open() override {
     stopped_ = false;
     co_return Result<void>();
@@ -84,6 +86,7 @@ class MockedConsumer final : public Consumer {
  private:
   Clock& clock_;
   std::shared_ptr<const Answers> answers_;
+  size_t window_;
   WaitList stops_;
   bool stopped_ = false;
 };
@@ -109,7 +112,11 @@ class MockedEndpoint final : public ForwardingEndpoint, public OnDemand {
         std::make_unique<MockedProducer>(std::move(*real), answers_, context_.registry()));
   }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
-    return std::unique_ptr<Consumer>(std::make_unique<MockedConsumer>(context_.clock(), nullptr));
+    // The mock of a source that keeps its messages can wait for a group of any size.
+    const std::optional<DeliverySemantics> semantics = traits().semantics;
+    const bool keeps = semantics && semantics->source == DeliverySemantics::Source::redelivers;
+    return std::unique_ptr<Consumer>(
+        std::make_unique<MockedConsumer>(context_.clock(), nullptr, keeps ? INT_MAX : 0));
   }
   Result<std::unique_ptr<Consumer>> make_poller() override {
     return std::unique_ptr<Consumer>(std::make_unique<MockedConsumer>(context_.clock(), answers_));

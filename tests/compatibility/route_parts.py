@@ -2,7 +2,7 @@
 from databases import Sqlite, quoted
 from observations import files_in
 
-RELAY = {"maxPollDelay": "40ms", "initialDelay": "10ms", "maxDelay": "20ms", "maximumAttempts": 3}
+RELAY = {"maxPollDelay": "40ms", "initialDelay": "10ms", "maxDelay": "20ms", "maximumAttempts": 3, "failurePolicy": "skip"}
 POLL = {"initialDelay": 0, "delay": 40}
 # One SQLSTATE of each class that PostgreSQL has for errors, and those that the driver tells from the rest of their class.
 STATES = """
@@ -115,7 +115,7 @@ class Outbox(Source):
 
 class DeletedRows(Outbox):
     """A table of the application, whose row numbers are the ids of its events."""
-    options = {"format": "mapped", "table": "events", "keyColumn": "k", "typeColumn": "type", "sentPolicy": "delete"}
+    options = {"format": "mapped", "table": "events", "keyColumn": "k", "typeColumn": "type", "sentPolicy": "delete", "idColumn": "id"}
     counter, due = "id", "true"
 
     def create(self):

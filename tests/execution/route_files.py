@@ -19,7 +19,6 @@ def tables(db):
 def route(name, uri, steps, handlers=(), **parameters):
     own = {key: value for one in handlers for key, value in one.items() if key == "errorHandler"}
     clauses = [one for one in handlers if "errorHandler" not in one]
-    own["suppressWarnings"] = "unsafe-combination/outage-dead-letters"  # every handler meets every source
     return {"route": {"id": name, **own, "from": {"uri": uri, "parameters": parameters, "steps": clauses + steps}}}
 
 
@@ -90,7 +89,8 @@ class Project:
                     {"to": f"sql:UPDATE jobs SET done = 1 WHERE route = '{name}'"}]
             feeding = [content, read[0], {"transacted": {"steps": feed}}]
             self.routes.append(route(f"{name}-feed", polled, feeding, initialDelay=0, delay=5000))
-            self.routes.append(route(name, f"outbox:{name}", [*read, *steps], handlers, maximumAttempts=1, lease="1s"))
+            self.routes.append(route(name, f"outbox:{name}", [*read, *steps], handlers, maximumAttempts=1, lease="1s",
+                                     failurePolicy="skip"))
         elif source in ("files", "streamed file"):
             (self.folder / "in" / name).mkdir(parents=True)
             lines = [json.dumps(one) + "\n" for one in messages]

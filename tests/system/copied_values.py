@@ -242,7 +242,7 @@ IN_CHILD = "collectgarbage('count')"
 
 def grouped(**options):
     return {"aggregate": {"correlationExpression": {"header": "trip"}, "aggregationStrategy": "GroupedBody", "completionSize": 1, **options,
-                          "steps": [set_body("simple", "${body[0]}"), ON]}}
+                          **({} if options else {"whenSourceIsFull": "acknowledge"}), "steps": [set_body("simple", "${body[0]}"), ON]}}
 
 
 # Each takes the body {"v": VALUE} to direct:write. These keep the kind of every value.

@@ -137,7 +137,8 @@ NOTHING = [{"setHeader": {"name": "seen", "constant": "yes"}}]
 # Each runs for every part of a split, while the message also has large values that it does not use.
 STEPS = {
     "aggregate": {"correlationExpression": {"constant": "all"}, "aggregationStrategy": "GroupedBody", "steps": NOTHING,
-                  "completionPredicate": {"simple": "${exchangeProperty.CamelSplitComplete}"}, "eagerCheckCompletion": True},
+                  "completionPredicate": {"simple": "${exchangeProperty.CamelSplitComplete}"}, "eagerCheckCompletion": True,
+                  "forceCompletionOnStop": False},
     "choice": {"when": [{"simple": "${body} > 5", "steps": NOTHING}]}, "circuitBreaker": {"steps": NOTHING},
     "claimCheck": {"operation": "Push"}, "convertBodyTo": {"type": "String"}, "convertHeaderTo": {"name": "small", "type": "String"},
     "convertVariableTo": {"name": "small", "type": "String"}, "delay": {"constant": 0},

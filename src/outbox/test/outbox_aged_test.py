@@ -90,12 +90,12 @@ class Aged(unittest.TestCase):
                 until_equal(lambda cluster=cluster: cluster.count("events WHERE done = 1"), 2)
                 self.assertEqual(re.findall(r"got (\w+)", node.log()), ["a"])
 
-    def test_the_zero_in_a_column_of_times_gets_a_warning_and_is_not_purged(self):
+    def test_the_zero_in_a_column_of_times_is_refused(self):
         cluster = self.cluster("sqlite", FLAGGED + "&sentRetention=1s")
         cluster.sql("CREATE TABLE events (id bigint PRIMARY KEY, payload text, done bigint)")
         cluster.sql("INSERT INTO events VALUES (1, 'a', 0), (2, 'old', 5000)")
-        Node(cluster).until_match("statusColumn=done")
-        cluster.until(lambda: cluster.sql("SELECT payload FROM events") == [["a"]], "the purge", 0.3)
+        Node(cluster).until_match("stopping: .*statusColumn=done")
+        self.assertEqual(cluster.count("events"), 2)
 
     def test_a_flag_can_become_nullable(self):
         cluster = self.flagged_table("postgres", "boolean NOT NULL")

@@ -233,7 +233,7 @@ class Reports(Case):
 
     def test_story_and_advice_fit_the_route(self):
         (finding,) = self.prove(HERE / "flawed/send_in_inbox.yaml", *BODY, "--no-cure", code=1)["proofs"][0]["findings"]
-        self.assertIn("Give the data source `outbox: sends`", finding["advice"])
+        self.assertIn("Remove `outbox: none` from the data source", finding["advice"])
         (finding,) = self.prove(HERE / "flawed/saga_step.yaml", *BODY, "--no-cure", code=1)["proofs"][0]["findings"]
         self.assertNotIn("does not come again", finding["story"])
         routes = ("- beans: [{ name: db, type: drom.sqlite, properties: { file: a.db, init: CREATE TABLE IF NOT EXISTS t (n) } }]\n"

@@ -55,8 +55,8 @@ ON_SERVER = """
     - name: shop
       type: drom.%s
       properties:
-        host: production.invalid
-        init: CREATE TABLE IF NOT EXISTS orders (n SERIAL, item TEXT, at TIMESTAMP DEFAULT CURRENT_TIMESTAMP)
+        { host: production.invalid, outbox: none,
+          init: "CREATE TABLE IF NOT EXISTS orders (n SERIAL, item TEXT, at TIMESTAMP DEFAULT CURRENT_TIMESTAMP)" }
     - { name: inbox, type: drom.sqlIdempotentRepository }
 - from:
     uri: rabbitmq:shop?addresses=broker.invalid&queues=orders

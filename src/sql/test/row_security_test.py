@@ -89,7 +89,7 @@ class RowSecurity(Limited):
         self.insert("outbox_x_log")
         self.assertNotIn(FINDING, engine.until_match("got ").string)
 
-    def test_an_event_that_no_endpoint_of_a_visible_customer_takes_is_done(self):
+    def test_an_event_waits_although_one_endpoint_of_its_customer_is_visible(self):
         login = self.granted(HOOKS)
         self.cluster.sql(f"""INSERT INTO drom_hooks_endpoints (customer, id, url, secret, event_types)
                              VALUES ('shown', 'e', 'http://127.0.0.1:9/', 'whsec_{'abcd' * 8}', 'other.*');
@@ -97,7 +97,8 @@ class RowSecurity(Limited):
         self.secure("drom_hooks_endpoints")
         self.publish("shown", "unwanted")
         self.running(HOOKS, *login)
-        until(lambda: self.value("SELECT status FROM outbox_x") == "sent", "the event is done")
+        until(lambda: self.cluster.count("outbox_x WHERE last_error IS NOT NULL"), "the event fails")
+        self.assertEqual(self.value("SELECT status, attempts FROM outbox_x"), "due 0")
 
     def test_each_table_of_each_store_is_found(self):
         login = self.granted(ALL_STORES, *HISTORY, "-D", "schema=drom")
@@ -135,13 +136,12 @@ class RowSecurity(Limited):
         self.secure("drom_hooks_endpoints")
         self.publish("hidden", "kept")
         self.publish("shown", "passes")
-        until(lambda: receiver.bodies, "the event of the other customer")
         warning = engine.until_match("tables of data source.*" + FINDING + r".*(CREATE POLICY .*?\(true\))")
         self.assertEqual(self.value("SELECT status, attempts FROM outbox_x WHERE payload = 'kept'"), "due 0")
         self.cluster.sql(warning[1] + "; UPDATE drom_hooks_endpoints SET state = 'active'")
         self.publish("nobody", "dropped")
         until(lambda: len(receiver.bodies) == 3 and not self.cluster.count("outbox_x WHERE status <> 'sent'"), "all events")
-        self.assertEqual(receiver.bodies, ["passes", "queued", "kept"])
+        self.assertEqual([body for body in receiver.bodies if body != "passes"], ["queued", "kept"])
 
     def test_under_an_accepted_policy_a_customer_can_have_no_endpoint(self):
         login = self.granted(HOOKS)

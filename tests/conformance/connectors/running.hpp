@@ -79,8 +79,6 @@ class Running {
     send.to(connector.sink(queue));
     Route& take = app_->routes().from(connector.source(queue)).route_id("take");
     if (!setup.dead_letters.empty())
-      take.suppress_warnings("unsafe-combination/outage-dead-letters");
-    if (!setup.dead_letters.empty())
       take.dead_letter_channel(setup.dead_letters, {{"useOriginalMessage", "true"}});
     take.auto_startup(!setup.only_sends);
     if (setup.steps) setup.steps(take);

@@ -74,13 +74,19 @@ def generate(source, dice):
     return out
 
 
+def send(target):
+    """A record that is refused goes with the option that accepts the loss."""
+    accepting = {"to": {"uri": target, "parameters": {"keepEnvelope": False}}}
+    return {"doTry": {"steps": [{"to": target}], "doCatch": [{"exception": ["data"], "steps": [accepting]}]}}
+
+
 def shapes(source, targets):
     """The name of each route, and its items."""
     for shape in ["plain", "group", "stored", "outbox", "letter", *["batch", "batchletter"] * (source.name == "kafka")]:
         via = f"{source.name}_{shape}"
         uri = source.source(via)
         # The metric of guesses names the route, so each send has one.
-        items = [{"route": {"id": f"{via}_{one.name}"} | route(f"direct:{via}_{one.name}", {"to": one.target})} for one in targets]
+        items = [{"route": {"id": f"{via}_{one.name}"} | route(f"direct:{via}_{one.name}", send(one.target))} for one in targets]
         steps = [{"setHeader": {"name": "via", "constant": via}}, *({"to": f"direct:{via}_{one.name}"} for one in targets)]
         split, count = {"split": {"simple": "${body}", "steps": steps}}, 1
         if "batch" in shape:

@@ -204,7 +204,7 @@ class WithFaults(Case):
             return answer
         self.store.put("b/k", LARGE)
         self.count(reads, cut_and_replace, 2)
-        catch = {"exception": ["java.lang.Exception"], "handled": {"constant": "true"},
+        catch = {"exception": ["retryable"], "handled": {"constant": "true"},
                  "steps": [body("${exception.message}"), seen("${body}")]}
         drom = self.start({"onException": catch}, route(self.source(includeBody=False), self.to(bucket="out")))
         self.until(self.keys, ["out/k"])

@@ -163,7 +163,7 @@ class Sending(Case):
         self.start(
             {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/db"}}]},
             route("platform-http:/store", {"transacted": {"steps": [{"to": "outbox:e?key=${header.k}"}]}}),
-            route("platform-http:/dead", {"to": "sql:SELECT count(*) FROM outbox_e WHERE status = 'dead'?outputType=SelectOne"}),
+            route("platform-http:/dead", {"to": "sql:SELECT count(*) FROM outbox_e WHERE status = 'parked'?outputType=SelectOne"}),
             route("outbox:e?initialDelay=10ms", self.to("q.fifo")),
         )
         for one in ("a1", "a2", "b1"):

@@ -264,7 +264,8 @@ class Receiving(Case):
     def test_a_session_that_waits_for_its_target_holds_up_no_other(self):
         queue = self.filled(["a1", "a2", "b1", "b2"], sessions=True, deliveries_max=1)
         away = when("${body} == 'a1' && ${variable.global:open} == null", throw("transient"))
-        self.start(route(self.at(sessionEnabled=True, prefetchCount=5, requeueDelay="10ms"), away, self.to()))
+        self.start(route(self.at(sessionEnabled=True, prefetchCount=5, requeueDelay="10ms"), away,
+                         self.to(keepEnvelope=False)))
         self.until(lambda: self.out.texts() == ["b1", "b2"])
         self.open_gate()
         self.until(lambda: not queue.all())
@@ -369,7 +370,7 @@ class Receiving(Case):
         for prefetch in 0, 3:
             queue, self.out = self.filled(texts, sessions=True), self.peer.queue("out")
             source = self.at(sessionEnabled=True, maxConcurrentCalls=2, prefetchCount=prefetch, requeueDelay="10ms")
-            self.start(route(source, fail, self.to()))
+            self.start(route(source, fail, self.to(keepEnvelope=False)))
             self.until(lambda queue=queue: not queue.all())
             self.assertEqual(sorted(self.out.texts(), key=lambda text: text[0]), sorted(texts))
             self.assertEqual(self.drom.terminate(), 0)
@@ -377,7 +378,8 @@ class Receiving(Case):
     def test_a_slow_session_keeps_its_lock_and_holds_up_no_other(self):
         self.peer.skew_s = -600
         queue = self.filled(["a1", "a2", "b1", "c1"], sessions=True)
-        self.start(route(self.at(sessionEnabled=True, maxConcurrentCalls=2), when("${body} == 'a1'", GATE), self.to()))
+        self.start(route(self.at(sessionEnabled=True, maxConcurrentCalls=2), when("${body} == 'a1'", GATE),
+                         self.to(keepEnvelope=False)))
         self.until(lambda: self.out.texts() == ["b1", "c1"] and self.peer.counts["renew-session-lock"])
         queue.owners["a"].until = 0
         self.until(lambda: self.peer.counts["lock expired"])

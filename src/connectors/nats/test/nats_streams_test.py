@@ -153,10 +153,13 @@ class Streams(Case):
         refusal = b'"error":{"code":400,"err_code":19999},'
         self.nats.listen("odd", lambda body: b'{%s"stream":"odd","seq":1}' % (refusal if body == b"bad" else b""))
         drom = self.start({"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/db"}}]},
-                          served("in", {"to": "outbox:o?key=k"}),
-                          route("outbox:o?maximumAttempts=2&initialDelay=20ms", {"to": stream("odd")}, {"log": "sent ${body}"}))
+                          served("in", {"to": "outbox:o?key=k"}), served("other", {"to": "outbox:o?key=other"}),
+                          route("outbox:o?maximumAttempts=2&initialDelay=20ms&failurePolicy=skip", {"to": stream("odd")},
+                                {"log": "sent ${body}"}))
         for body in "bad", "good":
             drom.post("in", body)
+        self.until_logged(drom, "of key 'k' waits")
+        drom.post("other", "passes")
         self.until_logged(drom, "sent good")
 
     def test_a_plain_subscriber_does_not_confirm_for_a_stream(self):

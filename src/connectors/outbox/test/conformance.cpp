@@ -27,7 +27,7 @@ class Outbox : public Connector {
   }
   std::string source(const std::string& queue) const override {
     return "outbox:" + queue + "?maxPollDelay=50ms&lease=1s&" +
-           (is_limited(queue) ? "initialDelay=1ms&maximumAttempts=2"
+           (is_limited(queue) ? "initialDelay=1ms&maximumAttempts=2&failurePolicy=skip"
                               : "initialDelay=50ms&maxDelay=200ms");
   }
   std::string sink(const std::string& queue) const override {

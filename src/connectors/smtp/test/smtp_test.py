@@ -327,7 +327,7 @@ class Scripted(MailCase):
 
     def test_a_used_up_quota_is_no_known_fault_of_the_mail(self):
         self.start(mailing("quota", mail(self.script(b"550 5.4.5 daily limit exceeded\r\n"))),
-                   mailing("content", mail(self.script(b"554 5.6.0 bad content\r\n"))))
+                   mailing("content", mail(self.script(b"552 5.3.4 message too big\r\n"))))
         self.assertRegex(self.ask("quota"), "^transient: ")
         self.assertRegex(self.ask("content"), "^rejected: ")
 

@@ -54,18 +54,6 @@ class FanOut final : public Producer, public Receiver {
   // By exact texts and without repeats, as a database can ignore trailing blanks.
   using ByCustomer = std::map<std::string_view, std::map<int64_t, const List*>>;
 
-  static void sort_in(const std::vector<List>& rows, ByCustomer& out) {
-    for (const List& row : rows) out[row[0].raw()][sql::integer(row[1])] = &row;
-  }
-
-  // The customers of whom no endpoint is visible. A policy that shows one is taken to show all.
-  static List unserved(const std::vector<Sent>& part, ByCustomer& endpoints) {
-    std::set<std::string_view> customers;
-    for (const Sent& one : part)
-      if (endpoints[one.event.customer].empty()) customers.insert(one.event.customer);
-    return List(customers.begin(), customers.end());
-  }
-
   Result<Sent> describe(Exchange& exchange, const Scope& scope) const {
     if (Result<void> allowed = type_.check(exchange, scope.eval()); !allowed)
       return allowed.error();
@@ -104,22 +92,15 @@ class FanOut final : public Producer, public Receiver {
     const Tables& tables = service_.tables();
     std::set<std::string_view> customers;
     for (const Sent& one : part) customers.insert(one.event.customer);
-    durable::Trip trip = tables.trip(caller);
-    trip.add(endpoints_, {}, List(customers.begin(), customers.end()));
-    const Result<std::vector<List>> found = co_await tables.read(caller, std::move(trip));
-    if (!found) co_return found.error();
-    ByCustomer by_customer;
-    sort_in(*found, by_customer);
-    std::vector<List> late;
-    const Result<std::optional<Error>> doubt =
-        co_await tables.doubt_absence(caller, endpoints_, unserved(part, by_customer), late);
+    std::vector<List> found;
+    const Result<std::optional<Error>> doubt = co_await tables.read_endpoints(
+        caller, endpoints_, List(customers.begin(), customers.end()), found);
     if (!doubt) co_return doubt.error();
-    sort_in(late, by_customer);
+    if (*doubt) co_return **doubt;
+    ByCustomer by_customer;
+    for (const List& row : found) by_customer[row[0].raw()][sql::integer(row[1])] = &row;
     std::vector<durable::QueueWriter::Row> rows;
-    BatchCut cut;
     for (const Sent& one : part) {
-      if (!cut.admits(*one.exchange)) continue;
-      if (*doubt && by_customer[one.event.customer].empty()) cut.fail(*one.exchange, **doubt);
       for (const auto& [number, row] : by_customer[one.event.customer]) {
         if (number < 1 || number > kLineMax)
           co_return Error(

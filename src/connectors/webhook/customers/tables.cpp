@@ -178,15 +178,29 @@ async<Result<std::optional<Error>>> Tables::doubt_absence(Exchange& caller,
                                                           const durable::ListSql& select,
                                                           List missing,
                                                           std::vector<List>& rows) const {
-  if (missing.empty()) co_return std::optional<Error>();
+  if (missing.empty() || !sql::PolicyQuestion(database_, table("endpoints")).is_open())
+    co_return std::optional<Error>();
+  co_return co_await read_endpoints(caller, select, std::move(missing), rows);
+}
+
+async<Result<std::optional<Error>>> Tables::read_endpoints(Exchange& caller,
+                                                           const durable::ListSql& select,
+                                                           List keys,
+                                                           std::vector<List>& rows) const {
   const sql::PolicyQuestion question(database_, table("endpoints"));
-  if (!question.is_open()) co_return std::optional<Error>();
-  durable::Trip again = trip(caller);
-  const size_t policies = again.commands.size();
-  again.commands.push_back(question.query());
-  again.add(select, {}, std::move(missing));
-  auto reading = caller.unit ? sql::execute_all(caller, database_, std::move(again.commands))
-                             : database_.execute_all(std::move(again.commands));
+  durable::Trip one = trip(caller);
+  if (!question.is_open()) {
+    one.add(select, {}, std::move(keys));
+    Result<std::vector<List>> found = co_await read(caller, std::move(one));
+    if (!found) co_return found.error();
+    std::ranges::move(*found, std::back_inserter(rows));
+    co_return std::optional<Error>();
+  }
+  const size_t policies = one.commands.size();
+  one.commands.push_back(question.query());
+  one.add(select, {}, std::move(keys));
+  auto reading = caller.unit ? sql::execute_all(caller, database_, std::move(one.commands))
+                             : database_.execute_all(std::move(one.commands));
   Result<std::vector<sql::Rows>> all = co_await std::move(reading);
   if (!all) co_return all.error();
   for (size_t i = policies + 1; i < all->size(); ++i)

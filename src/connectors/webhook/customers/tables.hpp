@@ -40,6 +40,10 @@ class Tables {
   // Without a unit of work it is repeated after a deadlock, as with the deliveries of an endpoint.
   async<Result<std::vector<sql::Rows>>> write(Exchange& caller,
                                               std::vector<sql::Command> commands) const;
+  // Adds what `select` finds of `keys` to `rows`. Returns why more endpoints can exist, if they can.
+  async<Result<std::optional<Error>>> read_endpoints(Exchange& caller,
+                                                     const durable::ListSql& select, List keys,
+                                                     std::vector<List>& rows) const;
   // Call it before the absence of endpoints counts. Returns why they can exist all the same, if they
   // can. It adds what `select` finds of `missing` to `rows`, as a policy can have just gone.
   async<Result<std::optional<Error>>> doubt_absence(Exchange& caller,

@@ -1,4 +1,5 @@
 # Behind an outbox, the booking could come after its cancellation.
+- beans: [{ name: sagas, type: drom.memorySagaService }]
 - route:
     id: orders
     from:

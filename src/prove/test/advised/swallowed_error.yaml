@@ -8,6 +8,6 @@
             steps:
               - to: rabbitmq:billing?addresses=broker.invalid  # lost
             doCatch:
-              - exception: [java.lang.Exception]
+              - exception: [retryable]
                 steps:
                   - log: billing has failed

@@ -1,4 +1,4 @@
-# The id commits before the work.
+# The id commits after the work.
 - beans:
     - name: shop
       type: drom.sqlite
@@ -12,7 +12,7 @@
       uri: rabbitmq:shop?addresses=broker.invalid&queues=orders
       steps:
         - unmarshal: { json: {} }
-        - idempotentConsumer:  # lost doubled
+        - idempotentConsumer:  # doubled
             simple: "${body[id]}"
             idempotentRepository: inbox
             steps:

@@ -13,8 +13,8 @@
         - unmarshal: { json: {} }
         - transacted:
             steps:
-              - to: "sql:INSERT INTO orders VALUES (:#id, :#item)"
-              - to: outbox:accepted  # doubled
+              - to: "sql:INSERT INTO orders VALUES (:#id, :#item)"  # doubled
+              - to: outbox:accepted
 - route:
     id: relay
     from:

@@ -10,7 +10,7 @@
     from:
       uri: rabbitmq:shop?addresses=broker.invalid&queues=orders
       steps:
-        - to: seda:work  # lost
+        - to: seda:work?waitForTaskToComplete=Never  # lost
 - route:
     id: work
     from:

@@ -4,6 +4,7 @@
       type: drom.sqlite
       properties:
         file: shop.db
+        outbox: none
         init: CREATE TABLE IF NOT EXISTS orders (id INTEGER, item TEXT)
     - { name: inbox, type: drom.sqlIdempotentRepository }
 - route:

@@ -5,7 +5,7 @@
       properties:
         file: shop.db
         init: CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, item TEXT)
-- onException: { exception: [java.sql.SQLException], handled: { constant: true }, steps: [log: a duplicate] }
+- onException: { exception: [java.sql.SQLException, retryable], handled: { constant: true }, steps: [log: a duplicate] }
 - route:
     id: orders
     from:
