@@ -31,7 +31,7 @@
 - route:
     id: parcels
     from:
-      uri: outbox:parcels
+      uri: outbox:parcels?failurePolicy=skip
       steps:
         - filter:
             simple: ${bodyAs(String)} contains 'torn'

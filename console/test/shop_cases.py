@@ -54,14 +54,14 @@ class OnTheShop(BrowserCase):
         self.assertEqual(self.shop.query("orders", f"SELECT state FROM orders WHERE id = '{order}'"), [("cancelled",)])
         self.assertEqual(self.shipments(order), 0)
 
-    def test_a_dead_event_is_mended_and_ships_once(self):
+    def test_a_parked_event_is_mended_and_ships_once(self):
         self.shop.restart("orders", PATIENT)
         card = self.order(LONG_NAME)
         order = card.get_by_role("link").inner_text()
         expect(card).to_contain_text("$.customer")
 
         self.page.goto(self.shop.console("orders"))
-        self.card("Needs attention").get_by_role("link", name="1 dead in outbox events").click()
+        self.card("Needs attention").get_by_role("link", name="1 parked in outbox events").click()
         self.page.get_by_role("link", name="$.customer").click()
         self.button("Edit").click()
         body = self.dialog.get_by_label("Body")

@@ -105,6 +105,8 @@ class Project:
             self.routes.append(route(name, f"platform-http:/{name}", [*read, *steps], handlers))
 
     def write(self, bean):
+        # The relay of captured sends has a pace of its own, so their order would differ between two runs.
+        bean = bean | {"properties": bean["properties"] | {"outbox": "none"}}
         beans = [bean, {"name": "inbox", "type": "drom.sqlIdempotentRepository"}]
         text = json.dumps([{"beans": beans}, *self.routes], indent=1)
         (self.folder / "routes.yaml").write_text(text)

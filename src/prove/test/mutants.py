@@ -22,7 +22,7 @@ SAFEGUARDS = [
     ("transaction", r"(?<=- )transacted:(?:\n +batch: \d+)?(?=\n +steps:)", "pipeline:"),
     ("transaction", r"transacted: true", "transacted: false"),
     ("outbox", r"(?<=to: )\"?outbox:(\w+).*", r"direct:relay-\1"),
-    ("outbox", r"outbox: sends", "outbox: none"),
+    ("outbox", r"(?<=  )outbox: (?!none)\w+", "outbox: none"),
     ("key", OPTION.format("(?:idempotencyKeys?|messageId|transactionalIdPrefix)"), ""),
     ("key", r"correlation: \{.*\}", 'correlation: { simple: "${uuid}" }'),
     ("key", r"(?<=INSERT) OR (?:IGNORE|REPLACE)(?=.*:#)| ON CONFLICT[^\"?]*DO NOTHING(?=.*\")", ""),

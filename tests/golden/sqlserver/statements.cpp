@@ -433,6 +433,7 @@ class SqlWriters {
     run(inbox->contains("c", "k"));
     run(inbox->remove("c", "k", exchange));
     run(dynamic_cast<StoredKeys&>(*inbox).has_keys("c"));
+    run(dynamic_cast<StoredKeys&>(*inbox).source_of("c"));
     const InboxJanitor janitor{.database = db_, .table = "drom_inbox", .retention = kSecond};
     run(janitor.purge());
     const auto claims = sqlc::make_claim_store(db_, {.name = "drom_claims"});

@@ -29,6 +29,7 @@ NOT_SENT: dict[str, tuple[str, ...]] = {
     # PostgreSQL
     **dict.fromkeys(("src/outbox/table/log_", "src/outbox/table/cdc_", "src/outbox/relay/cdc_", "src/outbox/relay/standby_"), ("",)),
     "src/connectors/platform_http/key_store": ("{on_conflict}", "SKIP LOCKED"),
+    "src/outbox/table/visible_commits": ("pg_locks",),
     "src/outbox/table/unread_slot": ("pg_logical_slot_peek",),
     "src/connectors/outbox/outbox_checkup": ("pg_", "ON DATABASE", "REPLICATION"),
     "src/outbox/operate/outbox_work": ("AS uuid",),

@@ -14,8 +14,9 @@ AGGREGATES = {"count", "count_big", "max", "min", "sum"}
 # Add a function when Microsoft's reference says that SQL Server 2016 has it.
 FUNCTIONS = AGGREGATES | set("""
     abs charindex checksum col_name columnproperty concat databasepropertyex datalength dateadd datediff_big db_name dm_exec_sql_text
-    error_number has_perms_by_name hashbytes len lower newid object_id object_name object_schema_name power quotename replace schema_id
-    schema_name serverproperty substring switchoffset sysdatetimeoffset sysutcdatetime todatetimeoffset user_name year""".split())
+    error_number has_perms_by_name hashbytes len lower newid object_definition object_id object_name object_schema_name power quotename
+    replace schema_id schema_name serverproperty substring switchoffset sysdatetimeoffset sysutcdatetime todatetimeoffset upper
+    user_name year""".split())
 KEY_BYTES = {"Int": 4, "BigInt": 8, "DateTime2": 8, "DateTimeOffset": 10, "UniqueIdentifier": 16}
 BYTES_PER_UNIT = {"NVarChar": 2, "VarChar": 1, "VarBinary": 1}
 
