@@ -163,6 +163,7 @@ def play(case, run):
     if source.is_stored:
         source.put(rounds.pop(0))
     route = source.route(steps, handler, **{"ordering": case["ordering"]} if is_relay else {})
+    route["route"]["suppressWarnings"] = "unsafe-combination/outage-dead-letters"  # for the release, which refuses some handlers at a relay
     run.start(route, *target.routes, beans=target.beans,
               properties=["drom.loginPauses=off"])  # which calls fall into a pause is a race
     source.drain()
