@@ -253,6 +253,8 @@ void add_target_options(std::vector<OptionSpec>& options, const std::string& gro
                   "FIFO drops a repeat by an id that is the same in each attempt, "
                   "such as the event id, or by its body.",
                   "useExchangeId")));
+  options.push_back(envelope::keep_option(
+      "False says that a record may lose what this target cannot hold, such as the mark of a tombstone."));
   options.push_back(enum_option(kExcessPolicy, {"FAIL", "WARN", "WARN_ONCE", "IGNORE"},
                                 "Whether a message with more than 10 headers fails, or loses the "
                                 "last ones; Camel's default is WARN.",
@@ -281,7 +283,8 @@ Result<std::unique_ptr<Producer>> make_target(TargetSetup setup, const Config& c
   parts.limits = {kBatchEntriesMax, kBatchBytesMax, own_groups ? 1 : kBatchesInFlight};
   parts.waits_for_commit = config.flag("transacted");
   parts.sends_items = setup.separator.has_value();
-  parts.holds = envelope::kKey | envelope::kBinaryKey;
+  parts.holds =
+      config.flag("keepEnvelope") ? envelope::kKey | envelope::kBinaryKey : ~envelope::Parts();
   parts.publisher = std::make_shared<Sender>(std::move(setup), config);
   return broker::make_target(std::move(parts), context);
 }

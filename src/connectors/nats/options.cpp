@@ -7,6 +7,7 @@
 #include "connectors/nats/message.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/envelope.hpp"
 #include "spi/option_sides.hpp"
 
 namespace drom::nats {
@@ -76,6 +77,8 @@ std::vector<OptionSpec> own_options() {
       for_target(option("deduplicate", boolean,
                         "Whether a stream drops a repeated id within its duplicate window.",
                         "true")),
+      for_target(envelope::keep_option(
+          "False says that a record may lose what this target cannot hold, such as the mark of a tombstone.")),
       for_target(option("replySubject", text, "Where others get the reply to an InOnly message.")),
       for_source(option("queueName", text, "The group whose members share the messages.")),
       for_source(option("replyToDisabled", boolean, "Whether requests get no reply.", "false")),
@@ -296,6 +299,7 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
   out.stream_subjects = config.list("streamSubjects");
   out.transacted = config.flag("transacted");
   out.deduplicates = config.flag("deduplicate");
+  out.keeps_envelope = config.flag("keepEnvelope");
   out.reply_subject = config.text("replySubject");
   out.key = config.expression("messageKey");
   out.id = config.expression("messageId");

@@ -56,6 +56,7 @@ struct Options {
 
   bool transacted = true;
   bool deduplicates = true;
+  bool keeps_envelope = true;
   std::string reply_subject;
   ExpressionPtr key;
   ExpressionPtr id;

@@ -188,6 +188,8 @@ Result<std::unique_ptr<Producer>> make_publisher(const Options& options, BuildCo
     link = std::make_shared<SharedLink>(SharedLink{options.server,
                                                    std::make_shared<LazyLane>(context.io()),
                                                    std::make_shared<Gate>(context.clock())});
+  const envelope::Parts holds = (options.jetstream ? envelope::kKey | envelope::kBinaryKey : 0) |
+                                envelope::kRepeatedHeader | envelope::kEmptyHeader;
   return broker::make_target(
       {.uri = options.uri,
        .scope = "nats:" + options.subject,
@@ -197,8 +199,7 @@ Result<std::unique_ptr<Producer>> make_publisher(const Options& options, BuildCo
                : options.server.names_timeout ? SendTraits::Asks::yes
                                               : SendTraits::Asks::assumed,
        .id_header = kIdField,
-       .holds = (options.jetstream ? envelope::kKey | envelope::kBinaryKey : 0) |
-                envelope::kRepeatedHeader | envelope::kEmptyHeader,
+       .holds = options.keeps_envelope ? holds : ~envelope::Parts(),
        .publisher = std::make_shared<NatsPublisher>(options, context.shard(), link)},
       context);
 }

@@ -179,8 +179,10 @@ class RequestWriter {
       empty_ = items.empty() && (info_.name == "DEL" || info_.name.ends_with("MGET"));
     } else if (word == "values" && info_.name == "XADD" && !arguments_.options.contains(word)) {
       using namespace envelope;
-      report(
-          check(exchange_, {.holds = kKey | kBinaryKey | kRepeatedHeader | kEmptyHeader}, scope_));
+      report(check(exchange_,
+                   {.holds = kKey | kBinaryKey | kRepeatedHeader | kEmptyHeader,
+                    .keep = arguments_.keeps_envelope},
+                   scope_));
       add_fields(command_, exchange_.message, arguments_.body_field);
     } else if (word == "values") {
       add_map();

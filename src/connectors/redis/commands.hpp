@@ -53,6 +53,7 @@ struct Arguments {
 
   std::map<std::string_view, ExpressionPtr> options;
   std::string body_field;
+  bool keeps_envelope;
   std::string script;  // of EVAL; see user_script.hpp
 };
 

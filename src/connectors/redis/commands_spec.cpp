@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "connectors/redis/commands.hpp"
+#include "spi/envelope.hpp"
 #include "spi/option_sides.hpp"
 #include "spi/step_support.hpp"
 
@@ -211,13 +212,16 @@ void add_command_options(ConfigSpec& spec) {
       option("idempotent", OptionType::boolean,
              "Tells `drom prove` that a second run of the script for one message changes nothing.",
              "false")));
+  spec.options.push_back(for_target(envelope::keep_option(
+      "False says that a record may lose what this target cannot hold, such as the mark of a tombstone.")));
   for (const auto& [name, doc] : table::kArguments) {
     OptionSpec& added = spec.options.emplace_back(option(name, OptionType::expression, doc));
     added.side = added.name == "key" ? OptionSide::both : OptionSide::target;
   }
 }
 
-Arguments::Arguments(const Config& config) : body_field(config.text("bodyField")) {
+Arguments::Arguments(const Config& config)
+    : body_field(config.text("bodyField")), keeps_envelope(config.flag("keepEnvelope")) {
   for (const auto& [name, doc] : table::kArguments)
     if (config.has(name)) options[name] = config.expression(name);
 }
