@@ -20,7 +20,7 @@ std::string default_outbox(const std::string& data_source) {
 
 void keep_sends(const std::string& name, Database& database, const Config& config,
                 BuildContext& context) {
-  const std::string written = config.text("outbox");
+  const std::string& written = config.text("outbox");
   if (written == "none") return;
   const auto* const keeper = context.registry().find<SendKeeper>(SendKeeper::kName);
   if (!keeper) {

@@ -192,7 +192,8 @@ class DryRun(Case):
 
 class Commands(Case):
     def test_dlq_takes_a_route_file_and_else_names_its_process(self):
-        self.write("- from: {uri: 'outbox:events?failurePolicy=skip', steps: [throwException: {exceptionType: data, message: no postcode}]}")
+        self.write("- from: {uri: 'outbox:events?failurePolicy=skip', "
+                   "steps: [throwException: {exceptionType: data, message: no postcode}]}")
         first = self.start()
         self.add_events("a")
         until_equal(lambda: self.sql("SELECT status FROM outbox_events"), [("dead",)])

@@ -38,7 +38,8 @@ class Law(unittest.TestCase):
         for number, (shape, fault, log) in enumerate(faults):
             print(f"{shape}: {fault}")
             if number < SHRUNK_MAX:
-                print(*[line for line in log.splitlines() if re.search(rf"\b{shape.name}(\b|[_k])", line) and "running: " not in line][-12:], sep="\n")
+                own = [line for line in log.splitlines() if re.search(rf"\b{shape.name}(\b|[_k])", line) and "running: " not in line]
+                print(*own[-12:], sep="\n")
                 print("the smallest that fails alone:", shrink(kind, shape))
         self.assertFalse(len(faults), f"repeat it with DROM_SEED={SEED} DROM_ROUTES={count} ./dev test loses_nothing")
         self.assertLessEqual(refused.total(), count / 10)

@@ -43,7 +43,8 @@ def saga(name, *steps):
 
 
 def aggregate(*steps):
-    group = {"correlationExpression": {"constant": "all"}, "aggregationStrategy": "GroupedBody", "completionSize": 2, "completionTimeout": "1h"}
+    group = {"correlationExpression": {"constant": "all"}, "aggregationStrategy": "GroupedBody", "completionSize": 2,
+             "completionTimeout": "1h"}
     return {"aggregate": {**group, "steps": steps}}
 
 

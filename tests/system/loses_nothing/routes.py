@@ -13,8 +13,8 @@ BROKERS = {"kafka": "DROM_TEST_KAFKA", "rabbitmq": "DROM_TEST_RABBITMQ", "nats":
 SOURCES = ("outbox", "outbox", "file", "poll", "queue")
 TARGETS = ("http", "http", "webhook", "sql", "file", "outbox", "transaction", "inbox")
 HANDLERS = (None, None, None, "logs", "continues", "log channel", "retries", "stores")
-STEPS = ("direct", "seda", "seda", "workers", "durable", "split", "tolerant split", "multicast", "catch", "breaker", "fallback", "aggregate",
-         "resequence", "threads", "throttle", "filter", "guard", "stored send", "computed")
+STEPS = ("direct", "seda", "seda", "workers", "durable", "split", "tolerant split", "multicast", "catch", "breaker", "fallback",
+         "aggregate", "resequence", "threads", "throttle", "filter", "guard", "stored send", "computed")
 GIVES_UP_ORDER = {"workers", "threads", "resequence", "durable", "queue", "file", "poll"}
 
 
@@ -53,7 +53,8 @@ class Shape:
 
     def inputs(self):
         """Pairs of key and text."""
-        return [(f"k{key}", ",".join(f"{self.name}k{key}n{n}{part}" for part in "ab")) for n in range(INPUTS_PER_KEY) for key in range(KEYS)]
+        return [(f"k{key}", ",".join(f"{self.name}k{key}n{n}{part}" for part in "ab"))
+                for n in range(INPUTS_PER_KEY) for key in range(KEYS)]
 
 
 class Writer:
@@ -145,7 +146,8 @@ class Writer:
             return [self.inbox(steps)]
         opens_soon = {"minimumNumberOfCalls": 2, "slidingWindowSize": 2, "waitDurationInOpenState": "500ms"}
         breaker = {"resilience4jConfiguration": opens_soon, "steps": steps}
-        group = {"correlationExpression": {"constant": "all"}, "aggregationStrategy": "joined", "completionSize": 4, "completionTimeout": 150}
+        group = {"correlationExpression": {"constant": "all"}, "aggregationStrategy": "joined", "completionSize": 4,
+                 "completionTimeout": 150}
         return [{
             "split": {"split": {"tokenize": ",", "steps": steps}},
             "tolerant split": {"split": {"tokenize": ",", "maxFailedRecords": 10, "steps": steps}},

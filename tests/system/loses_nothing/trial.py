@@ -72,7 +72,7 @@ class Trial(contextlib.ExitStack):
             for topic in writer.topics:
                 make_topic(topic)
         while (load := subprocess.run([self.program, "validate", *self.files()], capture_output=True, text=True, check=False)).returncode:
-            errors = re.findall(r"^error\[E051\d\] \S*/(r\d+)\.yaml\S* (.*)", load.stdout + load.stderr, re.M)
+            errors = re.findall(r"^error\[E051\d\] \S*/(r\d+)\.yaml\S* (.*)", load.stdout + load.stderr, re.MULTILINE)
             assert errors, load.stdout + load.stderr
             self.refused |= {shape: error for name, error in errors for shape in self.shapes if shape.name == name}
             self.shapes = [shape for shape in self.shapes if shape not in self.refused]
@@ -145,7 +145,7 @@ class Trial(contextlib.ExitStack):
 
     def await_effects(self):
         left = self.missing()
-        while left and poll(lambda: self.missing() != left, SILENCE_S, 0.25):
+        while left and poll(lambda left=left: self.missing() != left, SILENCE_S, 0.25):
             left = self.missing()
 
     def judge(self):
