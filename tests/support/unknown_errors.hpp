@@ -58,10 +58,10 @@ inline void expect_others_decide(const std::function<Error(Dice&)>& answer) {
               std::set<int64_t>{bad});
     if (error.reason != ErrorReason::unknown)
       continue;  // HTTP 500 needs more evidence in an outbox
-    // Several in a row, and then only one that gets through.
+    // Several in a row, and then others that get through.
     const int64_t last = bad + dice.between(1, 20);
     const auto in_run = [&](int64_t id, int64_t) { return bad <= id && id <= last; };
-    EXPECT_EQ(std::ssize(given_up_by(error, last + 1, in_run)), last - bad + 1);
+    EXPECT_EQ(std::ssize(given_up_by(error, last + 120, in_run)), last - bad + 1);
   }
 }
 

@@ -28,8 +28,6 @@ int64_t id_of(const Value& row) { return message_number(row.to_text()); }
 
 constexpr size_t kLargePollBytes = 64 << 20;
 constexpr milliseconds kMarkRetry{250};
-constexpr std::chrono::minutes kHoldTime{10};
-constexpr size_t kHeldMax = 10'000;
 constexpr size_t kRowsTogetherMax = 10'000;
 constexpr size_t kBytesTogetherMax = 8 << 20;
 
@@ -51,9 +49,10 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   // One at a time, unless the route asks for batches: onConsume of a row comes before the next row
   // starts, and may end the poll.
   ConsumerTraits traits() const override {
+    const bool several = options_.use_iterator && !options_.break_batch;
     const bool stops = stops_at_failure();
     return {.keyed = stops,
-            .together_max = options_.use_iterator && !options_.break_batch ? kRowsTogetherMax : 1,
+            .together_max = several ? kRowsTogetherMax : 1,
             .overtakes = !stops,
             .reports_reads = true};
   }
@@ -282,8 +281,6 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     failures_.listed(rows_, id_at);
     failures_.end_listing();
     const auto waits = [&](size_t row) { return s_.clock.steady() < failures_.due(id_at(row)); };
-    std::erase_if(held_, [&](const auto& one) { return s_.clock.steady() >= one.second; });
-    std::erase_if(rows_, [&](size_t row) { return !held_.empty() && held_.contains(id_at(row)); });
     if (!stops_)
       failures_.arrange(rows_, id_at);
     else if (!failures_.empty())
@@ -398,12 +395,12 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     if (!missed_ || !repeats_->is_missed_again(row) ||
         moves_position(options_.query, done ? *options_.on_consume : *options_.on_consume_failed))
       return {};
-    if (held_.size() < kHeldMax) held_[id_of(current_)] = s_.clock.steady() + kHoldTime;
-    return Error(
-        ErrorKind::config,
+    return guessed(
+        EvalScope{s_.env, {}, {}}, {Guess::no_effect, "mark-changes-no-row"},
         std::string(done ? "onConsume" : "onConsumeFailed") +
-            " changes no row, and each poll finds that row again, so the row is held back",
-        "check its WHERE clause, and that no row-level policy or trigger keeps it from changing the row");
+            " changes no row, and each poll finds that row again",
+        "check its WHERE clause, and that no row-level policy or trigger keeps it from changing the row",
+        options_.where);
   }
 
   // A list has no fields, so a statement that names them runs for each of its rows.
@@ -468,7 +465,6 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   SqlOptions options_;
   PollSchedule schedule_;
   SourceFailures failures_;
-  std::map<int64_t, SteadyTime> held_;  // rows that their mark misses, until they run again
   std::shared_ptr<RepeatWatch> repeats_;
   sql::Rows result_;         // of the last poll, with useIterator
   Value list_;               // the same, without it
