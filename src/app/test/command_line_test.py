@@ -30,7 +30,7 @@ class CommandLine(unittest.TestCase):
 - from: {uri: "direct:b", steps: [filter: {simple: "${body} contains 'a'", steps: [to: "sql:DELETE FROM t", to: "outbox:b"]}]}
 """)
             ran = subprocess.run([PROGRAM, "validate", "a.yaml", "--upgrade-from", "0.5.0"], cwd=folder, capture_output=True, text=True)
-            self.assertEqual([line.split(":")[1] for line in ran.stdout.splitlines()[:-1]], ["2", "5"], ran.stderr)
+            self.assertEqual([line.split(":")[1] for line in ran.stdout.splitlines()[:-1]], ["2", "4", "5", "5"], ran.stderr)
 
     def test_validate_names_the_slow_expressions(self):
         with tempfile.TemporaryDirectory() as folder:
