@@ -217,7 +217,8 @@ TEST_F(AggregateTest, AGroupThatMayAcknowledgeEarlyOutgrowsTheWindow) {
   offer("abcdefghij");
   EXPECT_EQ(bodies("out"), "abcdefghi");
   engine.stop_now();
-  EXPECT_TRUE(log->contains("stops with 1 messages"));
+  EXPECT_EQ(bodies("out"), "abcdefghi");
+  EXPECT_FALSE(log->contains("stops with"));  // a written option is not warned of
 }
 
 TEST_F(AggregateTest, AStopCompletesChainedGroupsUpstreamFirst) {
