@@ -6,6 +6,7 @@
 #include <deque>
 
 #include "drom/spi/build_context.hpp"
+#include "model/record_headers.hpp"
 #include "rt/gate.hpp"
 #include "rt/task_failures.hpp"
 #include "spi/attachments/batched.hpp"
@@ -167,6 +168,8 @@ class BrokerProducer final : public Producer, public KeptForm {
         continue;
       }
       Identity identity{message_id(exchange.message.headers), own_key(exchange)};
+      if (const Value* const replay = exchange.message.headers.find(kReplayHeader))
+        identity.replay = "#" + replay->to_text();
       if (identity.id.empty()) identity.id = scope.rng.uuid();
       Result<OutgoingPtr> message = parts.publisher->prepare(exchange, scope, identity);
       if (!message) {

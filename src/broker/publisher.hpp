@@ -33,6 +33,7 @@ using OutgoingPtr = std::shared_ptr<Outgoing>;
 struct Identity {
   std::string id;        // the same in each attempt, also after a restart; never empty
   std::string_view key;  // of order; can be empty
+  std::string replay{};  // ends the id by which the broker drops a repeat; empty unless it is one
 };
 
 // The kit keeps the object and the arguments alive during a call. Every call needs a timeout of its

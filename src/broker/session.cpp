@@ -110,6 +110,7 @@ Delivery* Session::find(uint64_t number) const {
 void Session::stop() {
   stopped_ = true;
   if (subscription_) subscription_->interrupt();
+  measured_->ring();
   room_->ring();
   changed_->ring();
 }

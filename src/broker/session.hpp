@@ -47,6 +47,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // Messages that were polled before the target failed wait for the end of its pause.
   bool wants(uint64_t number) const;
   Delivery* find(uint64_t number) const;  // null: of an earlier session
+  async<Result<void>> confirm_drained();  // as in KnowsDueWork
   void stop();
   async<> close();
   void abandon();
@@ -97,17 +98,19 @@ class Session : public std::enable_shared_from_this<Session> {
   async<> bury();
   async<> acknowledge();
   async<> store_crashes();
+  async<> measure();
   async<> release();
 
   std::shared_ptr<Source> source_;
   const SourceParts& parts_ = source_->parts;
   SourceState& state_ = *parts_.state;
   Clock& clock_ = source_->shard.clock;
-  std::unique_ptr<Subscription> subscription_;            // null until open()
-  std::unique_ptr<Alarm> changed_ = clock_.make_alarm();  // wakes poll()
-  std::unique_ptr<Alarm> room_ = clock_.make_alarm();     // wakes read()
-  std::unique_ptr<Alarm> work_ = clock_.make_alarm();     // wakes write()
-  std::unique_ptr<Alarm> written_ = clock_.make_alarm();  // wakes close()
+  std::unique_ptr<Subscription> subscription_;             // null until open()
+  std::unique_ptr<Alarm> changed_ = clock_.make_alarm();   // wakes poll()
+  std::unique_ptr<Alarm> room_ = clock_.make_alarm();      // wakes read()
+  std::unique_ptr<Alarm> work_ = clock_.make_alarm();      // wakes write()
+  std::unique_ptr<Alarm> written_ = clock_.make_alarm();   // wakes close()
+  std::unique_ptr<Alarm> measured_ = clock_.make_alarm();  // wakes confirm_drained()
 
   std::unordered_map<uint64_t, Item> items_;  // from the fetch to the acknowledgement
   // With Features::repeats_held. The keys are the ids of the deliveries in items_.
@@ -125,6 +128,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::optional<Suspect> suspect_;
   Deliveries crash_counts_;  // to store
   std::optional<Error> failure_;
+  std::optional<Result<void>> drained_;  // the answer of measure()
+  bool measures_ = false;
   bool has_read_ = false;
   bool stopped_ = false;
   bool closing_ = false;

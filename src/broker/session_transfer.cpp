@@ -57,11 +57,32 @@ async<> Session::write() {
       if (!renewed) fail(renewed.error());
       renew_at = clock_.steady() + state_.renew_period;
     }
+    if (!closing_ && std::exchange(measures_, false)) co_await measure();
     if (!closing_) co_await work_->wait(until(renew_at));
   }
   if (!failure_ || parts_.features.releases_after_error) co_await release();
   writing_ = false;
   written_->ring();
+}
+
+// The writer asks, because the settling functions must not overlap.
+async<Result<void>> Session::confirm_drained() {
+  const std::shared_ptr<Session> self = shared_from_this();
+  drained_.reset();
+  measures_ = true;
+  work_->ring();
+  while (!drained_ && !stopped_ && writing_) co_await measured_->wait(milliseconds::max());
+  co_return drained_.value_or(Error(ErrorKind::transient, "it is not connected"));
+}
+
+async<> Session::measure() {
+  Result<void> asked;
+  if (items_.empty()) asked = co_await subscription_->measure();
+  if (asked && failure_) asked = *failure_;
+  if (asked && (!items_.empty() || state_.lag > 0))
+    asked = Error(ErrorKind::transient, "the broker has unfinished messages");
+  drained_ = asked ? Result<void>() : Error(ErrorKind::transient, asked.error().what);
+  measured_->ring();
 }
 
 async<> Session::bury() {

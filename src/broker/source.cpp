@@ -41,6 +41,7 @@ class BrokerConsumer final : public Consumer,
                    source_->acknowledgement_error, false, source_->unacknowledged}
         .with({source_->retries.failing_since(now)});
   }
+  async<Result<void>> confirm_drained() override { return session_->confirm_drained(); }
   ConsumerTraits traits() const override {
     if (source_->parts.traits) return *source_->parts.traits;
     const SourceOptions& options = source_->parts.options;

@@ -87,6 +87,9 @@ class Subscription {
   // Called every SourceState::renew_period, also with no messages: keeps the broker from giving
   // these to others. It is the place to measure SourceState::lag.
   virtual async<Result<void>> renew(const Deliveries&) { co_return Result<void>(); }
+  // Asks the broker now, and sets SourceState::lag if the broker counts. Called only while no message
+  // is held. An error means that it is not known whether messages are left, and ends nothing.
+  virtual async<Result<void>> measure() { co_return co_await renew(unsettled()); }
   // The last settling call: offers the unfinished messages to other consumers at once.
   virtual async<Result<void>> release(const Deliveries&) { co_return Result<void>(); }
   // Stores Delivery::crashes for the consumer that fetches the message next.

@@ -27,6 +27,7 @@ class QueueConsumer final : public Consumer, public KnowsDueWork {
     const DueWork read{.unmoved_since = reading_since_, .expects_failures = s_.judge != nullptr};
     return s_.judge ? read : read.with(dispatcher_.due_work());
   }
+  async<Result<void>> confirm_drained() override { return reader_.confirm_drained(); }
   ConsumerTraits traits() const override {
     return {.in_flight_max = s_.queue.consumers,
             .keyed = true,

@@ -1,6 +1,7 @@
 #include "durable/sql_queue.hpp"
 
 #include <charconv>
+#include <format>
 
 #include "durable/stranded.hpp"
 #include "outbox/table/sql.hpp"
@@ -85,6 +86,21 @@ Result<QueueOptions> read_queue_options(std::string name, const Config& config,
                    "drom groups init", "groups and timers", config.where());
   return QueueOptions{*database, std::move(name), config.duration("lease"),
                       config.flag("createTable")};
+}
+
+async<Result<void>> QueueReader::confirm_drained() {
+  const std::pair<const char*, Error> kinds[] = {
+      {"due_at > {now} AND blocks IS NOT NULL", {ErrorKind::rejected, "messages wait for a retry"}},
+      {"due_at <= {now}", {ErrorKind::transient, "messages are due"}}};
+  for (const auto& [condition, left] : kinds) {
+    const std::string text =
+        std::format("SELECT 1 FROM drom_timer WHERE name = $1 AND {} ORDER BY due_at", condition);
+    const Result<sql::Rows> rows = co_await database_.execute(
+        statement(syntax_, text + " {LIMIT 1}", {}), List(1, Value(options_.name)));
+    if (!rows) co_return Error(ErrorKind::transient, rows.error().what);
+    if (!rows->rows.empty()) co_return left;
+  }
+  co_return Result<void>();
 }
 
 QueueReader::QueueReader(const QueueOptions& options, BuildContext& context)

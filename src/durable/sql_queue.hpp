@@ -82,6 +82,7 @@ class QueueReader final : public DeliveryQueue {
   async<Result<void>> bring_forward(std::vector<Row> rows) override;
   async<Result<void>> settle(std::vector<Settlement> settlements) override;
   async<Result<GroupCounts>> count() { return counts_.count(bucket_mask()); }
+  async<Result<void>> confirm_drained();  // as in KnowsDueWork
 
   BucketOwner& owner() { return owner_; }
   // A bit for each bucket that is served.

@@ -179,7 +179,9 @@ async<Result<Names>> ConsumerNames::former_names(const ConsumerName& consumer) {
 // A name that comes from the id of a route can also be that of another service's route.
 async<Result<void>> ConsumerNames::check_source(const ConsumerName& consumer) const {
   if (consumer.written || consumer.derived) co_return Result<void>();
-  const std::string stored = co_await consumer.stored.source_of(consumer.name);
+  const Result<std::string> source = co_await consumer.stored.source_of(consumer.name);
+  if (!source) co_return source.error();
+  const std::string& stored = *source;
   const Names own = graph_.origin_names(consumer.route);
   const auto is_stored = [&](const std::string& one) { return shortened(one) == stored; };
   if (stored.empty() || std::ranges::any_of(own, is_stored)) co_return Result<void>();

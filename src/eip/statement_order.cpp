@@ -77,6 +77,7 @@ class StepsInOrder final : public AsyncProcessor {
         together_ == Together::unless_linked
             ? !links_->reach_own_tables
             : together_ != Together::none && scope.clock.steady() < links_->none_until;
+    if (together && batch.size() > 1) ++links_->uses;
     if (together || !shares_a_unit(batch)) return steps_->run(batch, scope);
     const Turns turns{together_ == Together::distinct_keys, queues_};
     return run_in_turns(steps_->steps(), turns, batch, scope);

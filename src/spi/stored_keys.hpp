@@ -31,7 +31,9 @@ class StoredKeys {
   virtual async<Result<Names>> aliases();
   virtual async<Result<void>> add_alias(std::string alias);
   // The source that consumers_of() has recorded for `consumer`; empty if that is not known.
-  virtual async<std::string> source_of(std::string /*consumer*/) { co_return std::string(); }
+  virtual async<Result<std::string>> source_of(std::string /*consumer*/) {
+    co_return std::string();
+  }
   // Records that `consumer` reads `source`, and returns the consumers that are known to have.
   virtual async<Names> consumers_of(std::string source, std::string consumer);
   // For each key, whether one of `consumers` has it. `exchange` can be in a transaction.

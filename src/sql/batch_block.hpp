@@ -11,6 +11,7 @@ struct Links {
   bool wanted = false;
   SteadyTime none_until = SteadyTime::min();
   bool reach_own_tables = false;
+  mutable uint64_t uses = 0;  // how often several messages or parts have passed a step together
 };
 
 struct BatchBlock {

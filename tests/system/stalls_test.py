@@ -165,16 +165,20 @@ class Local(Stalls):
         self.addCleanup(database.close)
         database.execute("CREATE TRIGGER shut BEFORE UPDATE ON work BEGIN SELECT raise(IGNORE); END")
         self.send("fit-1")
-        until(lambda: "onConsume changes no row" in self.engine.log(), "the warning")
-        self.await_metric(0, "take")
         self.send("fit-2")
-        self.stalls_until(lambda: database.execute("DROP TRIGGER shut"), "later rows are not read")
-        until(lambda: "fit-2" in self.got, "the hidden row")
+        until(lambda: "fit-2" in self.got, "the row behind the held one")
 
-    def test_only_a_row_that_comes_again_after_a_mark_without_effect_is_a_guess(self):
+        def mend():
+            self.assertEqual(self.got, ["fit-1", "fit-2"])
+            database.execute("DROP TRIGGER shut")
+        self.stalls_until(mend, "are held back")
+        until_equal(lambda: sorted(self.got), ["fit-1", "fit-1", "fit-2", "fit-2"])
+
+    def test_only_a_row_that_comes_again_after_a_mark_without_effect_is_held(self):
         miss = "?onConsume=UPDATE jobs SET done = 1 WHERE id = -:#id"
         routes = {
-            "changing": f'"sql:SELECT id, random() AS r FROM jobs{miss}&delay=20", steps: [ log: got ]',
+            "changing": f'"sql:SELECT id, random() AS r FROM jobs{miss}&delay=20", steps: [ log: changing ]',
+            "list": f'"sql:SELECT id FROM jobs{miss}&delay=20&useIterator=false", steps: [ log: list ]',
             "step": f'"timer:t?period=20", steps: [ poll: {{ uri: "sql:SELECT id FROM jobs{miss}", timeout: 0 }} ]',
             "removed": f'"sql:SELECT id FROM gone LIMIT 1{miss}", steps: [ to: "sql:DELETE FROM gone WHERE id = :#id", log: gone ]',
             "cleanup": '"sql:SELECT count(*) FROM jobs?delay=20&onConsume=DELETE FROM jobs WHERE done = 1", steps: [ log: got ]',
@@ -183,8 +187,8 @@ class Local(Stalls):
         self.run_routes(f'- beans: [ {{ name: db, type: drom.sqlite, properties: {{ file: "{self.folder}/db", init: "{init}" }} }} ]\n'
                         + "".join(f"- route: {{ id: {name}, from: {{ uri: {text} }} }}\n" for name, text in routes.items()))
         until(lambda: self.engine.log().count("] gone") == 3, "the rows that the route removes")
-        counted = re.compile(r'drom_guesses_total{.*route="(\w*)"')
-        until_equal(lambda: sorted(counted.findall(self.engine.page("/metrics")[1])), ["changing", "step"])
+        until(lambda: self.engine.log().count("are held back") == 3 and self.engine.log().count("] got") > 10, "the held rows")
+        self.assertEqual([self.engine.log().count(f"] {word}\n") for word in ("changing", "list", "gone")], [6, 1, 3])
 
     def test_a_file_with_the_marker_that_another_program_has_left(self):
         self.start("file")

@@ -222,6 +222,12 @@ class LinkSubscription final : public broker::Subscription {
     co_return Result<void>();
   }
 
+  async<Result<void>> measure() override {
+    const Result<void> drained = co_await amqp::await_drain(link_, r_->shard.clock);
+    if (link_) pace();
+    co_return drained;
+  }
+
   void interrupt() override {
     interrupted_ = true;
     if (opening_) client_.interrupt();

@@ -182,11 +182,13 @@ Result<void> read_broker(const Config& config, Broker& out) {
     if (config.has("brokerUrl"))
       return wrong("host and port have no effect beside brokerUrl", "keep one form");
     out.targets.resize(1);
+    out.connect.names_protocol = false;
     if (config.has("host")) out.targets[0].host = config.text("host");
     if (config.has("port")) out.targets[0].port = static_cast<uint16_t>(config.integer("port"));
   } else if (config.has("brokerUrl")) {
     if (Result<void> read = read_broker_url(config.text("brokerUrl"), out); !read) return read;
   }
+  out.connect.names_protocol |= config.given("useSsl");
   if (config.has("useSsl") && config.flag("useSsl"))
     for (http::Target& target : out.targets) target.tls = true;
   if (config.has("useTopicPrefix") && config.flag("useTopicPrefix")) out.topic_prefix = "topic://";

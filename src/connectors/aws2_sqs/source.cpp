@@ -208,6 +208,19 @@ class QueueSubscription final : public broker::Subscription {
     co_return Result<void>();
   }
 
+  // Without a count of what is left to do, a receive has to come back empty.
+  async<Result<void>> measure() override {
+    if (!measures_ || !config_.flag("deleteAfterRead")) {
+      note_lag(std::nullopt);
+      if (std::exchange(found_nothing_, false)) co_return Result<void>();
+      co_return Error(ErrorKind::transient, "no receive has come back empty");
+    }
+    const Result<QueueFacts> facts = co_await queue_.facts();
+    if (!facts) co_return facts.error();
+    note_lag(facts->messages);
+    co_return Result<void>();
+  }
+
   async<Result<void>> release(const broker::Deliveries& held) override {
     for (ReceivedPtr& message : messages_of(held))
       if (!message->done) site_->left.push_back(std::move(message));
@@ -301,6 +314,7 @@ class QueueSubscription final : public broker::Subscription {
       message->hidden_until = now() + visibility_;
       out.push_back(message);
     }
+    found_nothing_ = out.empty();
     if (out.empty()) next_poll_ = asked + config_.duration("delay");
     return out;
   }
@@ -392,6 +406,7 @@ class QueueSubscription final : public broker::Subscription {
   SteadyTime next_poll_{};
   SteadyTime measure_at_{};
   bool measures_ = false;
+  bool found_nothing_ = false;  // the last receive
   bool renewal_fails_ = false;
   bool interrupted_ = false;
 };

@@ -140,7 +140,8 @@ class Sender final : public broker::Publisher {
       const std::string suffix = setup_.separator ? "-" + std::to_string(out->entries.size()) : "";
       Entry& entry = out->entries.emplace_back(*model);
       entry.content.body = std::move(*text);
-      if (is_fifo() && names_messages_) entry.deduplication = to_token(identity.id + suffix);
+      if (is_fifo() && names_messages_)
+        entry.deduplication = to_token(identity.id + suffix + identity.replay);
       if (setup_.separator) add_to_ids(entry.content, suffix);
       shed_spare_headers(entry.content.attributes, &Attribute::name,
                          [&] { return entry.content.bytes() <= setup_.bytes_max; });

@@ -247,6 +247,14 @@ class LockSubscription final : public broker::Subscription {
     co_return Result<void>();
   }
 
+  // The service tells only by a timeout that no further session has messages.
+  async<Result<void>> measure() override {
+    if (options_.sessions || locks_->feeds.empty()) co_return Result<void>();
+    const Result<void> drained = co_await amqp::await_drain(locks_->feeds.front()->link, clock_);
+    if (!stopped_) pace();
+    co_return drained;
+  }
+
   void interrupt() override {
     stopped_ = true;
     if (!opened_) client_->abort();

@@ -94,7 +94,7 @@ async<Result<void>> Changes::learn(std::shared_ptr<const sql::WalRelation> relat
     if (inherits) now = co_await read_definition(database_, options_, successor->id);
     if (!now) co_return now.error();
     shape = co_await describe_with_key(database_, options_, named, *now, inherits ? 0 : xid_,
-                                       loader_.known().withheld_columns(named));
+                                       loader_.known().withheld_columns(named, xid_));
   }
   if (!shape) co_return shape.error();
   Known& known = tables_[relation->id];

@@ -264,14 +264,22 @@ std::string KnownTables::protected_namesake(const std::string& table,
   return {};
 }
 
-std::set<std::string> KnownTables::withheld_columns(const sql::WalRelation& relation) {
+std::set<std::string> KnownTables::withheld_columns(const sql::WalRelation& relation,
+                                                    uint32_t xid) {
   std::set<std::string> out;
   const std::string table = relation.schema + "." + relation.name;
   const auto entry = entries_.find(table);
-  const SeenTable* const seen = entry == entries_.end() ? nullptr : &entry->second.seen;
-  for (const std::string& column : relation.columns) {
-    const std::string origin =
+  SeenTable* const seen = entry == entries_.end() ? nullptr : &entry->second.seen;
+  const bool is_change = seen && xid != 0 && seen->id == relation.id;
+  if (is_change && seen->note_passing_names(options_, table, relation.columns, xid))
+    unstored_[table] = ++serial_;
+  for (size_t i = 0; i < relation.columns.size(); ++i) {
+    const std::string& column = relation.columns[i];
+    const std::string moved =
+        is_change ? seen->protected_at(options_, table, relation.columns, i, xid) : "";
+    std::string origin =
         seen ? seen->protected_origin(options_, table, column) : protected_namesake(table, column);
+    if (origin.empty()) origin = moved;
     if (origin.empty()) continue;
     out.insert(column);
     const std::string name = (table + ".").append(column);
@@ -280,7 +288,7 @@ std::set<std::string> KnownTables::withheld_columns(const sql::WalRelation& rela
             .append(" is left out, because it can be the excluded or masked column ")
             .append(origin)
             .append(" under another name");
-    if (seen && !seen->columns.contains(column))
+    if (seen && (!seen->columns.contains(column) || !moved.empty()))
       doubt(table, what);
     else if (withheld_columns_.insert(name).second)
       log_.warn(

@@ -39,7 +39,8 @@ class KnownTables {
   const Listed* table_of(const sql::WalRelation& relation, uint32_t xid);
   bool withholds(const sql::WalRelation& relation) const;
   // Those that are left out, because they can be an excluded or masked column under another name.
-  std::set<std::string> withheld_columns(const sql::WalRelation& relation);
+  // `xid` is that of a change, or 0 for a load.
+  std::set<std::string> withheld_columns(const sql::WalRelation& relation, uint32_t xid = 0);
 
   // Warns that a copy of `table` can differ, once for each reason until load_begins().
   void doubt(const std::string& table, const std::string& why);

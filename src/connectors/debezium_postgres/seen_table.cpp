@@ -1,5 +1,9 @@
 #include "connectors/debezium_postgres/seen_table.hpp"
 
+#include <algorithm>
+#include <format>
+
+#include "connectors/debezium_postgres/definition.hpp"
 #include "drom/base/json.hpp"
 #include "sql/column.hpp"
 
@@ -103,6 +107,35 @@ std::string SeenTable::protected_origin(const Options& options, const std::strin
     for (const std::string& name : at->second.former)
       if (options.excludes_or_masks(prefix + name)) return name;
   return {};
+}
+
+bool SeenTable::note_passing_names(const Options& options, const std::string& table,
+                                   const std::vector<std::string>& names, uint32_t xid) {
+  bool noted = false;
+  for (const std::string& name : names) {
+    if (columns.contains(name) || !options.excludes_or_masks(std::format("{}.{}", table, name)))
+      continue;
+    for (auto& [now, column] : columns)
+      if (!column.gone && !std::ranges::contains(names, now) &&
+          !is_before(column.listed.altered_by, xid))
+        noted |= column.former.insert(name).second;
+  }
+  return noted;
+}
+
+// A column keeps its place, unless one before it is dropped.
+std::string SeenTable::protected_at(const Options& options, const std::string& table,
+                                    const std::vector<std::string>& names, size_t index,
+                                    uint32_t xid) const {
+  std::map<uint32_t, const Listed::Column*> sent;
+  for (const auto& [name, column] : columns) {
+    if (column.gone && std::ranges::contains(names, name)) return {};
+    if (!column.gone && !column.listed.generated) sent[column.listed.number] = &column.listed;
+  }
+  if (sent.size() != names.size()) return {};
+  const Listed::Column& now = *std::next(sent.begin(), static_cast<ptrdiff_t>(index))->second;
+  const bool was_renamed = now.name != names[index] && !is_before(now.altered_by, xid);
+  return was_renamed && options.excludes_or_masks(table + "." + now.name) ? now.name : "";
 }
 
 }  // namespace drom::capture

@@ -30,6 +30,13 @@ struct SeenTable {
   // The excluded or masked column whose values `column` has or can have; empty: none.
   std::string protected_origin(const Options& options, const std::string& table,
                                const std::string& column) const;
+  // Learns from the columns of a change in `xid` what has happened between two looks. True if it finds
+  // that a column can have had a protected name that no look has seen.
+  bool note_passing_names(const Options& options, const std::string& table,
+                          const std::vector<std::string>& names, uint32_t xid);
+  // The protected column that had the name `names[index]` during `xid`; empty: none.
+  std::string protected_at(const Options& options, const std::string& table,
+                           const std::vector<std::string>& names, size_t index, uint32_t xid) const;
 
   uint32_t id = 0;  // 0: it was never seen
   uint32_t publication_altered_by = 0;

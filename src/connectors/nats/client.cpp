@@ -6,6 +6,7 @@
 #include "base/to_number.hpp"
 #include "connectors/nats/wire.hpp"
 #include "model/spare_headers.hpp"
+#include "net/stream/public_address.hpp"
 #include "rt/outside.hpp"
 
 namespace drom::nats {
@@ -100,6 +101,9 @@ async<Result<void>> Client::connect_to(Address address) {
     if (failure_) co_return *failure_;
     const auto work = [&]() -> Result<size_t> {
       if (!attempt) return attempt.error();
+      if (!server_.names_protocol && !who->secret.empty())
+        if (Result<void> allowed = http::allow_plain_password(address.host); !allowed)
+          return allowed.error();
       // A login can be right as it is written, with a % in it.
       const credentials::Credential decoded = server_.decoded(*who);
       Result<size_t> out = wire_->connect(server_, address, decoded);

@@ -161,6 +161,7 @@ Result<void> read_addresses(const std::string& servers, Server& out) {
     if (!url.login.empty() && url.login != urls.front().login)
       return wrong("the entries of servers have different logins", "use username and password");
     out.secure |= url.scheme == "tls";
+    out.names_protocol |= !url.scheme.empty();
     address.host = host;
     out.addresses.push_back(std::move(address));
   }
@@ -171,6 +172,7 @@ Result<void> read_addresses(const std::string& servers, Server& out) {
 
 Result<void> read_server(const Config& config, BuildContext& context, Server& out) {
   out.secure = config.flag("secure");
+  out.names_protocol = config.given("secure");
   Result<void> read = read_addresses(config.text("servers"), out);
   if (read) read = net::read_tls(config, out.tls, kTlsNames);
   if (!read) return read;

@@ -19,6 +19,7 @@ struct ServerSettings {
   std::vector<Address> addresses;
   bool shuffles = true;
   bool secure = false;
+  bool names_protocol = false;  // the route says whether it wants TLS
   net::ClientTls tls;
   std::string credentials_file;
   std::string nkey;

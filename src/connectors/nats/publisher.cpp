@@ -78,7 +78,8 @@ class NatsPublisher final : public broker::Publisher {
       if (!id) return id.error();
       if (!key->empty()) out->message.add(kKeyField, std::move(*key));
       out->repeatable = o_.deduplicates;
-      if (o_.deduplicates) out->message.add(kIdField, scoped(id->empty() ? identity.id : *id));
+      if (o_.deduplicates)
+        out->message.add(kIdField, scoped(id->empty() ? identity.id : *id) + identity.replay);
     }
     out->bytes = out->message.size();
     return broker::OutgoingPtr(std::move(out));
@@ -161,14 +162,15 @@ class NatsPublisher final : public broker::Publisher {
     co_return client;
   }
 
-  // After a crash this is as it should be. An operator who replays events needs to know.
+  // After a crash this is as it should be. Only an existing table cannot number its replays.
   void note_duplicate() {
     const SteadyTime now = shard_.clock.steady();
     if (logged_ && now < *logged_ + kDuplicateLogPeriod) return;
     logged_ = now;
-    shard_.log.info("nats", o_.uri +
-                                ": the stream has dropped a message as a duplicate; a replay "
-                                "reaches it only after its duplicate window");
+    shard_.log.info("nats",
+                    o_.uri +
+                        ": the stream has dropped a message as a duplicate; a replay "
+                        "from an existing table reaches it only after its duplicate window");
   }
 
   Options o_;

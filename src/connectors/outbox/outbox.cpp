@@ -89,6 +89,7 @@ class OutboxEndpoint final : public Endpoint, public Examined, public EndpointSp
       if (options_.tenants.own_keys)
         sources.places.emplace_back(std::bind_front(&outbox::Tenants::places, tenants_));
       if (options_.tenants.own_sql) sources.data_sources.insert(services_.database.name());
+      if (options_.tenants.lacks_scope) sources.of_databases.insert(services_.database.name());
       outbox::add_tenant_store(context_, services_, options_, std::string(context_.route_id()));
       return outbox::failing_once(outbox::make_consumer(services_, options_), uri(), context_);
     }
@@ -249,7 +250,8 @@ Result<void> read_tenants(const Config& config, OutboxOptions& options) {
                      config.text("tenantScope") == "all"};
   if (!options.tenants && !config.given("tenantKind") && !config.given("tenantScope")) return {};
   // A transaction stays in one database.
-  if (options.tenants.databases && !config.given("tenantScope")) options.tenants.own_sql = false;
+  options.tenants.lacks_scope = options.tenants.databases && !config.given("tenantScope");
+  if (options.tenants.lacks_scope) options.tenants.own_sql = false;
   if (options.tenants.pattern.empty() == options.tenants.query.empty())
     return Error(ErrorKind::config, "tenants are listed by a pattern or by a query",
                  "write one of tenants=tenant_* and tenantQuery=SELECT ...");

@@ -1,4 +1,5 @@
 // Inserts rows: in the exchange's unit of work when it has one, else in a transaction of its own.
+#include "base/error_reason.hpp"
 #include "base/hex.hpp"
 #include "base/moment.hpp"
 #include "base/value_wire.hpp"
@@ -129,7 +130,11 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
     co_return prepared;
   }
 
-  // Under a unique index, an event that comes again would fail for ever.
+  std::string find_event() const {
+    return "SELECT 1 FROM " + options_.table + " WHERE event_id = $1";
+  }
+
+  // Under a unique index, an event that comes again has to be looked up, or it would fail for ever.
   async<Result<void>> read_id_index() {
     const Result<std::vector<sql::CatalogIndex>> indexes =
         co_await sql::read_indexes(database_, options_.table);
@@ -138,9 +143,14 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
       services_.log.warn(options_.uri,
                          "events that are sent on get random ids, because the indexes of " +
                              options_.table + " cannot be read: " + indexes.error().message());
-    repeats_ids_ = indexes && std::ranges::none_of(*indexes, [](const sql::CatalogIndex& one) {
-                     return one.unique_column && iequals(one.first_column, "event_id");
-                   });
+    refuses_repeats_ = indexes && std::ranges::any_of(*indexes, [](const sql::CatalogIndex& one) {
+                         return one.unique_column && iequals(one.first_column, "event_id");
+                       });
+    repeats_ids_ = indexes && !refuses_repeats_;
+    if (!refuses_repeats_ || options_.mode != Mode::claim) co_return Result<void>();
+    const Result<sql::Rows> readable = co_await database_.execute(find_event(), List(1, Value()));
+    if (!readable && !is_known_refusal(readable.error())) co_return readable.error();
+    repeats_ids_ = readable.ok();
     co_return Result<void>();
   }
 
@@ -165,6 +175,12 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
     for (size_t i = first; i < end; ++i) {
       if (!unwritten.admits(batch[i])) continue;
       Result<sql::Command> command = row(batch[i], scope);
+      if (command && refuses_repeats_ && !options_.event_id && !command->params[0].is_null()) {
+        const Result<sql::Rows> known =
+            co_await sql::execute(batch[i], database_, find_event(), List(1, command->params[0]));
+        if (known && !known->rows.empty()) continue;
+        if (!known) command = known.error();
+      }
       if (!command) {
         unwritten.fail(batch[i], std::move(command.error()));
         for (size_t later = i + 1; batch[i].unit && later < end; ++later) batch[later].stop();
@@ -313,6 +329,7 @@ class OutboxProducer final : public Producer, public sql::UsesTables {
   HeaderFilter filter_;
   std::string channel_;
   bool repeats_ids_ = false;
+  bool refuses_repeats_ = false;  // the table
   bool told_of_new_ids_ = false;
   std::string insert_;  // once open
   sql::ManyRows many_rows_;

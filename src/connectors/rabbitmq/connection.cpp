@@ -12,6 +12,7 @@
 #include <algorithm>
 
 #include "connectors/rabbitmq/unroutable.hpp"
+#include "net/stream/public_address.hpp"
 #include "net/stream/tls_reload.hpp"
 
 namespace drom::rabbitmq {
@@ -79,6 +80,8 @@ Result<void> Connection::connect(const Broker& broker, const Address& address,
                                  const credentials::Credential& who, milliseconds patience) {
   const int port = port_of(broker, address);
   const std::string doing = uri_ + ": connecting to " + place_of(broker, address);
+  if (!broker.names_protocol && who.secret != "guest")
+    if (Result<void> allowed = http::allow_plain_password(address.host); !allowed) return allowed;
   credentials::LoginRequest request{place_of(broker, address), who.user, who.secret};
   request.timeout = patience;
   Result<credentials::LoginAttempt> attempt =
@@ -183,6 +186,7 @@ Result<void> Connection::declare_exchange(const std::string& name, const std::st
 
 Result<void> Connection::declare_queue(const std::string& name, const Topology& topology,
                                        const Headers& arguments) {
+  if (declare_without_limit(name, arguments)) return {};
   Table table(arguments);
   amqp_queue_declare(state_, kChannel, bytes(name), 0, topology.durable ? 1 : 0,
                      topology.exclusive ? 1 : 0, topology.auto_delete ? 1 : 0, *table.get());

@@ -18,6 +18,7 @@ constexpr amqp_channel_t kChannel = 1;
 constexpr amqp_channel_t kReplyChannel = 2;
 constexpr amqp_channel_t kQuestionChannel = 3;
 constexpr amqp_channel_t kAsideChannel = 4;
+constexpr amqp_channel_t kTrialChannel = 5;
 
 constexpr milliseconds kTick{1000};     // the longest wait()
 constexpr milliseconds kBriefly{2000};  // for an answer that the work can do without
@@ -115,6 +116,7 @@ class Connection {
   Result<void> declare_dead_letters(const Topology& topology);
   Result<void> declare_queue(const std::string& name, const Topology& topology,
                              const Headers& arguments);
+  bool declare_without_limit(const std::string& name, Headers arguments);
   Result<void> bind(const std::string& queue, const std::string& exchange, const std::string& key,
                     const Headers& arguments);
 

@@ -72,11 +72,6 @@ class QueueSubscription final : public broker::Subscription {
 
   async<Result<void>> open() override {
     const bool first = !std::exchange(q_->tried, true);
-    if (first && options_.may_drop)
-      warn(
-          "a quorum queue drops what was delivered too often (RabbitMQ from 4.0 on: 20 times, "
-          "restarts included); give it deadLetterExchange and deadLetterQueue, or "
-          "arg.queue.x-delivery-limit=-1");
     opening_ = true;
     Result<void> opened = co_await link_.open();
     opening_ = false;
@@ -176,6 +171,13 @@ class QueueSubscription final : public broker::Subscription {
       if (one.reply) acks.back().reply = std::move(*one.reply);
     }
     link_.settle(std::move(acks));
+    co_return Result<void>();
+  }
+
+  async<Result<void>> measure() override {
+    const Result<int64_t> ready = link_.count_ready();
+    if (!ready) co_return ready.error();
+    q_->state->lag = *ready;
     co_return Result<void>();
   }
 

@@ -108,6 +108,29 @@ void ConsumerLink::adapt_prefetch() {
   if (!done) broken_ = done.error();
 }
 
+Result<int64_t> ConsumerLink::count_ready() {
+  const std::lock_guard lock(mutex_);
+  if (ready_count_) return *std::exchange(ready_count_, std::nullopt);
+  counts_ = true;
+  wake_.ring();
+  return Error(ErrorKind::transient, "the broker has not counted its messages");
+}
+
+// A refusal shows that the broker answers, so it would also deliver.
+void ConsumerLink::answer_count() {
+  std::unique_lock lock(mutex_);
+  if (!std::exchange(counts_, false)) return;
+  lock.unlock();
+  int64_t sum = 0;
+  for (const std::string& queue : options_.topology.queues) {
+    const Result<QueueCounts> counts = queue.empty() ? QueueCounts() : connection_->count(queue);
+    if (!counts && !counts.error().refused()) return;
+    if (counts) sum += counts->ready;
+  }
+  lock.lock();
+  ready_count_ = sum;
+}
+
 bool ConsumerLink::over() const {
   const std::lock_guard lock(mutex_);
   return over_;
@@ -145,6 +168,7 @@ void ConsumerLink::loop() {
     }
     if (!apply(settled())) broken_ = connection_->error();
     if (!broken_ && !options_.consumer.exclusive) adapt_prefetch();
+    if (!broken_) answer_count();
     if (!broken_) read_all();
     if (!broken_) watch();
     more = !fresh_.empty();
@@ -300,6 +324,7 @@ void ConsumerLink::post() {
   {
     const std::lock_guard lock(mutex_);
     was_empty = ready_.empty() && !failure_;
+    ready_count_.reset();
     ready_.insert(ready_.end(), std::move_iterator(fresh_.begin()),
                   std::move_iterator(fresh_.end()));
     if (broken_) {

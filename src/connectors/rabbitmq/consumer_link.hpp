@@ -51,6 +51,8 @@ class ConsumerLink {
   void settle(std::vector<Settlement> settlements);
   // Lets the broker deliver at least `more` messages beside the prefetch, until it is called with 0.
   void widen(size_t more);
+  // The messages that the queues had for nobody after the call before, which has asked for that.
+  Result<int64_t> count_ready();
   // True if the link has ended. Unsettled messages are redelivered after the next open().
   bool over() const;
   // Sends pending settlements, releases the other deliveries and stops consuming.
@@ -64,6 +66,7 @@ class ConsumerLink {
   void loop();
   void watch();
   void adapt_prefetch();
+  void answer_count();
   std::vector<Settlement> settled();
   bool apply(const std::vector<Settlement>& settlements);
   void send_reply(const Outgoing& reply);
@@ -88,6 +91,8 @@ class ConsumerLink {
   std::vector<Delivery> ready_;
   std::optional<Error> failure_;
   size_t more_ = 0;
+  bool counts_ = false;                 // count_ready() has asked
+  std::optional<int64_t> ready_count_;  // its answer, until a message arrives
   bool over_ = false;
   bool stopping_ = false;
 

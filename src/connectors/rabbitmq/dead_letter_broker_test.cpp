@@ -131,12 +131,5 @@ TEST_F(RabbitDeadLetterTest, TheirQueueMayHaveArgumentsOfItsOwn) {
   peer->remove(dead);
 }
 
-TEST_F(RabbitDeadLetterTest, AQuorumQueueWithoutThemIsWarnedAbout) {
-  const auto from = simple_consumer({{"arg.queue.x-queue-type", "quorum"}});
-  EXPECT_TRUE(harness.captured.contains("x-delivery-limit"));
-  EXPECT_TRUE(harness.captured.contains("deadLetterExchange"));
-  close(*from);
-}
-
 }  // namespace
 }  // namespace drom::testing

@@ -53,6 +53,7 @@ Result<void> read_broker(const Config& config, Broker& out) {
     out.heartbeat_s = static_cast<int>(
         std::chrono::ceil<std::chrono::seconds>(config.duration("heartbeat")).count());
   if (config.has("connectTimeout")) out.connect_timeout = config.duration("connectTimeout");
+  out.names_protocol |= config.has("sslEnabled");
   if (config.has("sslEnabled")) out.tls = config.flag("sslEnabled");
   if (Result<void> read = net::read_tls(config, out.files, net::kSslLocationNames); !read)
     return read;
@@ -76,6 +77,7 @@ Result<void> read_uri(std::string_view text, Broker& out) {
       ErrorKind::config, "uri is no address of a broker",
       "write amqp://HOST:PORT/VHOST or amqps://HOST:PORT/VHOST; a query can only have heartbeat and connection_timeout");
   out.tls = text.starts_with("amqps://");
+  out.names_protocol = true;
   if (!out.tls && !text.starts_with("amqp://")) return wrong;
   std::string_view query = text.substr(text.find("//") + 2);
   text = take_field(query, '?');
@@ -196,9 +198,6 @@ void read_consumer(const Config& config, const Topology& topology, ConsumerOptio
   // A queue declared elsewhere might have no dead letter exchange, regardless of the options.
   in.has_dead_letters =
       topology.declare_queues && topology.queue_arguments.find("x-dead-letter-exchange") != nullptr;
-  const Value* const limit = topology.queue_arguments.find("x-delivery-limit");
-  in.may_drop = topology.declare_queues && in.counts_deliveries && !in.has_dead_letters &&
-                !(limit && *limit == Value(-1));
   if (config.given("rejectAndDontRequeue"))
     in.rejects = config.flag("rejectAndDontRequeue") ? Rejects::always : Rejects::never;
 }

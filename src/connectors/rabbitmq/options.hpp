@@ -41,6 +41,7 @@ struct Broker {
   int heartbeat_s = 30;  // 0: none
   milliseconds connect_timeout{10000};
   bool tls = false;
+  bool names_protocol = false;  // the route says whether it wants TLS
   net::ClientTls files;
   bool verify_hostname = true;
   Certificates certificates;
@@ -86,7 +87,6 @@ struct ConsumerOptions {
   Rejects rejects = Rejects::by_kind;
   bool has_dead_letters = false;
   bool counts_deliveries = false;  // known to be a quorum queue
-  bool may_drop = false;           // the queue counts deliveries, and has no dead letters
   bool replies = true;
   milliseconds requeue_delay{1000};
   milliseconds consumer_timeout = std::chrono::minutes(30);  // the broker's, as far as is known

@@ -112,6 +112,7 @@ class Socket final : public Connection,
     };
     net::ConnectPlan plan{address_, server_.tls, deadline(), unreachable};
     plan.keep_alive = true;
+    plan.guards_password = !server_.names_protocol && !server_.login.password.empty();
     const Result<void> connected = co_await socket_->open(shard_.clock, plan, weak_from_this());
     if (!connected) close(shard_.clock.steady() < plan.end ? connected.error() : silence());
     if (closed_) co_return;

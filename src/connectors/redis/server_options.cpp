@@ -199,6 +199,7 @@ Result<void> read_server(Layers& layers, BuildContext& context, Server& out) {
   }
   Result<void> read = read_addresses(addressed, layers.url, out);
   if (!read) return read;
+  out.names_protocol = addressed.given("url") || layers.given("ssl") || layers.given("useSsl");
   out.master = layers.text("master");
   out.login = {layers.given("username") ? layers.text("username") : layers.url.username,
                layers.given("password") ? layers.text("password") : layers.url.password};

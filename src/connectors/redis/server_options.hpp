@@ -29,7 +29,8 @@ struct Server {
   Login sentinel_login;
   int64_t database = 0;
   std::string client_name;
-  net::TlsContext tls;  // null: plain
+  net::TlsContext tls;          // null: plain
+  bool names_protocol = false;  // the route says whether it wants TLS
   milliseconds connect_timeout{10'000};
   milliseconds timeout{30'000};
   int64_t replicas = 0;

@@ -5,10 +5,12 @@
 #include <bit>
 #include <deque>
 #include <numeric>
+#include <ranges>
 
 #include "config/guesses.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
 #include "connectors/sql/sql_guesses.hpp"
+#include "connectors/sql/sql_large_poll.hpp"
 #include "connectors/sql/sql_later.hpp"
 #include "connectors/sql/sql_marks.hpp"
 #include "connectors/sql/sql_repeats.hpp"
@@ -26,7 +28,6 @@ namespace {
 
 int64_t id_of(const Value& row) { return message_number(row.to_text()); }
 
-constexpr size_t kLargePollBytes = 64 << 20;
 constexpr milliseconds kMarkRetry{250};
 constexpr size_t kRowsTogetherMax = 10'000;
 constexpr size_t kBytesTogetherMax = 8 << 20;
@@ -42,7 +43,8 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
         repeats_(repeats ? std::move(repeats) : std::make_shared<RepeatWatch>()) {}
 
   DueWork due_work() const override {
-    return repeats_->due_work()
+    return repeats_->missed.due_work()
+        .with(repeats_->due_work())
         .with(failures_.due_work())
         .with({.pending = schedule_.expects_more(was_full())});
   }
@@ -223,7 +225,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     }
     const size_t count = commands.size();
     if (count < 2) co_return count;
-    for (const sql::Command& command : commands) shared_marks_.push_back({command.params});
+    for (const sql::Command& command : commands) shared_marks_.push_back({command});
     const Result<std::vector<sql::Rows>> all =
         co_await s_.database.execute_all(std::move(commands));
     for (size_t i = 0; i < count; ++i)
@@ -243,14 +245,15 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     Result<sql::Command> command = bind_sql(options_.query, input);
     if (!command) co_return std::move(command.error());
     // Powers of two give few statements to prepare. One more row shows whether a repeat hides any.
+    const size_t waiting = (options_.use_iterator ? failures_.size() : 0) + repeats_->missed.size();
+    const bool asks_more = waiting > 0 || !failures_.empty() || repeats_->repeats();
     if (const size_t max = options_.messages_per_poll_max; max > 0 && max < INT32_MAX)
-      add_limit(
-          command->sql, sql::Syntax::of(s_.database.dialect()),
-          max + (failures_.empty() && !repeats_->repeats() ? 0 : std::bit_ceil(failures_.size())));
+      add_limit(command->sql, sql::Syntax::of(s_.database.dialect()),
+                max + (asks_more ? std::bit_ceil(waiting) : 0));
     command->spools = options_.use_iterator;
     Result<sql::Rows> rows = co_await run(std::move(*command));
     if (!rows) co_return std::move(rows.error());
-    if (!warned_of_size_) warn_if_large(*rows);
+    warned_of_size_ = warned_of_size_ || warn_if_large(*rows, s_.log, options_.uri);
     const std::set<std::string> copied =
         rows->has_array_text ? later_statements().bound : std::set<std::string>();
     if (Result<void> allowed = check_columns(*rows, copied, scope, &options_.where); !allowed)
@@ -261,17 +264,23 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
         options_.messages_per_poll_max > 0 ? options_.messages_per_poll_max : count;
     found_ = count;
     found_more_ = count > limit;
-    count = std::min(count, limit + (options_.use_iterator ? failures_.size() : 0));
+    count = std::min(count, limit + waiting);
     total_ = index_ = 0;
-    if (options_.use_iterator) {
-      result_ = std::move(*rows);
-      rows_.resize(count);
-      std::iota(rows_.begin(), rows_.end(), size_t{0});
-    } else if (count > 0 || options_.route_empty) {
+    result_ = std::move(*rows);
+    rows_.resize(count);
+    std::iota(rows_.begin(), rows_.end(), size_t{0});
+    if (const Result<void> held = co_await hold_missed(); !held) {
+      drop_rows();
+      co_return held;
+    }
+    const bool holds = rows_.size() < count;
+    if (!options_.use_iterator) {
       List list;
-      for (size_t i = 0; i < count; ++i) list.emplace_back(rows->object(i));
+      for (const size_t row : rows_ | std::views::take(limit))
+        list.emplace_back(result_.object(row));
+      rows_.assign(!list.empty() || options_.route_empty ? 1 : 0, 0);
       list_ = std::move(list);
-      rows_.push_back(0);
+      result_ = {};
     }
     const size_t found = rows_.size();
     const auto id_at = [this](size_t row) {
@@ -286,7 +295,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     else if (!failures_.empty())
       rows_.erase(std::ranges::find_if(rows_, waits), rows_.end());
     repeats_->poll_begins(!rows_.empty());
-    rows_left_ = rows_.size() < found;
+    rows_left_ = holds || rows_.size() < found;
     if (options_.use_iterator && rows_.size() > limit) rows_.resize(limit);
     total_ = rows_.size();
     if (count > 0 && total_ > 0) schedule_.found();
@@ -294,20 +303,23 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     co_return Result<void>();
   }
 
-  void warn_if_large(const sql::Rows& rows) {
-    size_t bytes = rows.spooled ? rows.spooled->bytes_in_memory() : 0;
-    for (const List& row : rows.rows)
-      for (const Value& value : row) bytes += sizeof(Value) + value.raw().size();
-    if (bytes < kLargePollBytes || sql::row_count(rows) == 1) return;
-    warned_of_size_ = true;
-    const std::optional<Error> unwritten = rows.spooled ? rows.spooled->failure() : std::nullopt;
-    const std::string cure =
-        unwritten ? ": " + unwritten->what + " (set TMPDIR to a writable folder with room, or limit"
-                  : " (limit";
-    s_.log.warn(options_.uri,
-                "one poll holds " + std::to_string(sql::row_count(rows)) + " rows with " +
-                    std::to_string(bytes >> 20) + " MiB in memory" + cure +
-                    " the rows in the query, or for a plain SELECT with maxMessagesPerPoll)");
+  async<Result<void>> hold_missed() {
+    MissedMarks& missed = repeats_->missed;
+    std::vector<MissedMarks::Found> found;
+    for (size_t i = 0; !missed.empty() && i < rows_.size(); ++i) {
+      const Result<Object> object = sql::object_at(result_, i);
+      if (!object) co_return object.error();
+      const Value row(*object);
+      const Result<sql::Command> mark =
+          options_.on_consume ? bind(*options_.on_consume, row, Exchange()) : sql::Command();
+      found.push_back({id_of(row), mark ? MissedMarks::hash_of(*mark) : 0});
+    }
+    const SteadyTime now = s_.clock.steady();
+    const Result<std::vector<bool>> held = co_await missed.review(
+        s_.database, options_.schema, std::move(found), now, s_.log, options_.uri);
+    if (!held) co_return held.error();
+    if (!held->empty()) std::erase_if(rows_, [&](size_t row) { return (*held)[row]; });
+    co_return Result<void>();
   }
 
   Result<Value> message(size_t row) const {
@@ -348,11 +360,16 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     const bool marks = text && (done || (failed && !spared));
     Result<void> out;
     const SteadyTime began = s_.clock.steady();
-    missed_.reset();
+    missed_ = false;
     if (marks) out = co_await mark_all(*text, receipt.exchange);
     comes_again_ = !out || (!done && !marks);
     if (stops_ && failed && !marks) warn_of_stop(receipt.exchange, spared);
-    if (out && (marks || (done && options_.on_batch_complete))) out = check_repeats(done);
+    // Whether rows lie behind the query's own limit is unknown, so that needs a second sign.
+    if (out && is_last_ && (marks || (done && options_.on_batch_complete)))
+      repeats_->ended_with(
+          id_of(current_),
+          found_more_ || ((missed_ || !done) && is_limited_to(options_.query, found_)),
+          s_.clock.steady());
     if (out && marks) out = check_return(*text, done);
     out ? failures_.unstuck(id) : failures_.stuck(id_of(current_), began, out.error());
     if (marks && out && !missed_) ++marked_;
@@ -381,26 +398,6 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
                    std::string(done ? "onConsume" : "onConsumeFailed") +
                        " has marked a row, but each poll finds that row again",
                    "let it change what the WHERE clause of the query tests", options_.where);
-  }
-
-  Result<void> check_repeats(bool done) {
-    if (!missed_ && !is_last_) return {};
-    const RepeatWatch::Marked row{id_of(current_), missed_};
-    if (is_last_) {
-      // Whether rows lie behind the query's own limit is unknown, so that needs a second sign.
-      const bool hides =
-          found_more_ || ((missed_ || !done) && is_limited_to(options_.query, found_));
-      repeats_->ended_with(row, hides, s_.clock.steady());
-    }
-    if (!missed_ || !repeats_->is_missed_again(row) ||
-        moves_position(options_.query, done ? *options_.on_consume : *options_.on_consume_failed))
-      return {};
-    return guessed(
-        EvalScope{s_.env, {}, {}}, {Guess::no_effect, "mark-changes-no-row"},
-        std::string(done ? "onConsume" : "onConsumeFailed") +
-            " changes no row, and each poll finds that row again",
-        "check its WHERE clause, and that no row-level policy or trigger keeps it from changing the row",
-        options_.where);
   }
 
   // A list has no fields, so a statement that names them runs for each of its rows.
@@ -438,7 +435,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   }
 
   struct Executed {
-    List params;
+    sql::Command command;
     Result<int64_t> affected = 0;
   };
 
@@ -447,7 +444,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     if (shared_marks_.empty()) {
       Result<sql::Command> command = bind(text, row, exchange);
       if (!command) co_return std::move(command.error());
-      done.params = command->params;
+      done.command = *command;
       Result<sql::Rows> rows = co_await run(std::move(*command));
       if (!rows) co_return std::move(rows.error());
       done.affected = rows->affected;
@@ -455,9 +452,12 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
       done = std::move(shared_marks_.front());
       shared_marks_.pop_front();
     }
-    if (done.affected && *done.affected == 0 && !missed_ && options_.expected_update_count < 0 &&
-        counts_marked_rows(text))
-      missed_ = id_of(Value(std::move(done.params)));
+    if (done.affected && *done.affected == 0 && options_.expected_update_count < 0 &&
+        counts_marked_rows(text)) {
+      missed_ = true;
+      if (!moves_position(options_.query, text))
+        repeats_->missed.note(id_of(row), std::move(done.command));
+    }
     co_return std::move(done.affected);
   }
 
@@ -476,12 +476,12 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   size_t marked_ = 0;                  // rows of this poll
   size_t index_ = 0;
   size_t total_ = 0;
-  size_t found_ = 0;               // by the last query
-  bool found_more_ = false;        // than maxMessagesPerPoll
-  std::optional<int64_t> missed_;  // see RepeatWatch::Marked; of the current row
-  bool stops_ = false;             // at a row that must come again
-  bool comes_again_ = false;       // the current row
-  int64_t stopped_at_ = 0;         // the last such row that was logged
+  size_t found_ = 0;          // by the last query
+  bool found_more_ = false;   // than maxMessagesPerPoll
+  bool missed_ = false;       // the mark of the current row has changed none
+  bool stops_ = false;        // at a row that must come again
+  bool comes_again_ = false;  // the current row
+  int64_t stopped_at_ = 0;    // the last such row that was logged
   bool warned_of_size_ = false;
   bool rows_left_ = false;  // of this poll; onConsumeBatchComplete could remove them
 };

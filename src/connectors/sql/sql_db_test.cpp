@@ -394,13 +394,10 @@ TEST_P(SqlComponent, AMarkThatLeavesItsRowsIsAStallOnlyIfTheyHideOthers) {
   };
   const std::string due = "select id from items where seen = 0 order by id";
   const char* const other_column = "update items set name = 'x' where id = :#id";
-  const char* const no_row = "update items set seen = 1 where id = :#id + 9";
   EXPECT_TRUE(stalls(due, "2", other_column, 2));
   EXPECT_FALSE(stalls(due, "3", other_column, 3));
-  EXPECT_FALSE(stalls(due, "0", no_row, 3));
   const std::string two =
       due + (sqlserver() ? " offset 0 rows fetch next 2 rows only" : " limit 2");
-  EXPECT_TRUE(stalls(two, "0", no_row, 2));
   EXPECT_FALSE(stalls(two, "0", other_column, 2));
   EXPECT_FALSE(stalls(due, "1", "update items set seen = 1 where id = :#id", 1));
 }

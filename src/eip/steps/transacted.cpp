@@ -70,6 +70,31 @@ class Marked final : public AsyncProcessor {
   sql::SourceMark mark_;
 };
 
+// The steps of a block whose messages or parts share round trips, and then the look for new triggers.
+class Confirmed final : public AsyncProcessor {
+ public:
+  // `attempt` is null for the parts of one message.
+  Confirmed(AsyncProcessor& steps, SharingCheck& sharing, SharedAttempt* attempt)
+      : steps_(steps), sharing_(sharing), attempt_(attempt) {}
+
+  bool takes_streams() const override { return steps_.takes_streams(); }
+  async<> run(Batch& batch, Scope& scope) override {
+    const uint64_t uses = sharing_.uses();
+    co_await steps_.run(batch, scope);
+    if (batch.size() == 1 && uses == sharing_.uses()) co_return;
+    if (std::ranges::any_of(batch, &Exchange::failed) || batch.front().unit->rollback_only())
+      co_return;
+    Result<void> confirmed = co_await sharing_.confirm_tables(batch.front(), scope);
+    if (confirmed) co_return;
+    attempt_ ? attempt_->refuse() : batch.front().fail(std::move(confirmed.error()));
+  }
+
+ private:
+  AsyncProcessor& steps_;
+  SharingCheck& sharing_;
+  SharedAttempt* attempt_;
+};
+
 std::unique_ptr<AsyncProcessor> with_mark(std::unique_ptr<AsyncProcessor> steps,
                                           sql::SourceMark mark) {
   if (!mark) return steps;
@@ -128,7 +153,9 @@ class Transacted final : public AsyncProcessor {
         member->plain_tables = sharing_.has_plain_tables();
     const SharedAttempt::Transaction transaction{units_, isolation_,
                                                  plan_.for_unit(batch.front()).only_sql, probe_};
-    co_await scope.attempt->run_in_transaction(*children_, batch, scope, transaction);
+    Confirmed confirmed(*children_, sharing_, scope.attempt);
+    AsyncProcessor& steps = sharing_.trusts_tables() ? confirmed : *children_;
+    co_await scope.attempt->run_in_transaction(steps, batch, scope, transaction);
   }
 
   async<> run_alone(Exchange& exchange, Scope& scope) {
@@ -176,7 +203,9 @@ class Transacted final : public AsyncProcessor {
     const RouteUnits::Entry entry(units_, exchange, plan);
     Scope inner = scope;
     inner.errors = nullptr;
-    co_await run_one(*children_, exchange, inner);
+    Confirmed confirmed(*children_, sharing_, nullptr);
+    co_await run_one(trip_max_ > 1 && sharing_.trusts_tables() ? confirmed : *children_, exchange,
+                     inner);
     Recall::obey(exchange);  // a caller that has given up must not get a late commit
     if (exchange.failed() || unit.rollback_only()) {
       co_await unit.rollback();

@@ -97,6 +97,23 @@ class TenantKeys {
     });
   }
 
+  // A route that names the tenant in a send knows that it has to.
+  void check_statements(const std::string& id, const RouteSpec& route,
+                        const std::set<std::string>& data_sources, const char* why) const {
+    const auto is_aware = [&](const StepSpec* node) {
+      const auto names = [&](const OptionText& one) { return names_tenant(written_text(one)); };
+      const std::string uri = ascii_lower(node->text("uri"));
+      return mentions_name(uri, "tenant") || std::ranges::any_of(node->parameters, names) ||
+             names_tenant(uri);
+    };
+    if (has_statements(graph_.routes().at(id), data_sources) &&
+        std::ranges::none_of(nodes_of_route(route), is_aware))
+      out_.warning(
+          code_of(Guess::mixed_tenants), route.where,
+          std::string("the statements of all tenants would run in the same tables, because ") + why,
+          "name the tenant in the statement, as :#tenant; if the tables are shared, write tenantScope=keys on the tenants' source");
+  }
+
   void check(const RouteSpec& route, const char* cure) const {
     for (const StepSpec* const node : nodes_of_route(route)) {
       const StepTraits traits = traits_of(*node, registry_);
@@ -173,6 +190,9 @@ void check_tenant_keys(const ContextSpec& spec, std::span<const BuiltRoute> rout
                  tenant == Tenant::never
                      ? "set tenantScope=keys on the source, or begin it with ${header.tenant}/"
                      : "begin it with ${header.tenant}/, because tenantScope ends at a broker");
+    if (tenant == Tenant::lost)
+      keys.check_statements(id, *specs[id], sources.data_sources, "tenantScope ends at a broker");
+    keys.check_statements(id, *specs[id], sources.of_databases, "they stay in one database");
     for (const RouteGraph::Route* const next : keys.next_routes(id, *specs[id]))
       open.emplace_back(next->id, next->id == id ? tenant : tenant_in(*next, tenant, sources));
   }

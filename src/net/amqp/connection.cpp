@@ -77,7 +77,8 @@ class Driver final : public Connection,
         .end = end,
         .unreachable = [this](const ErrorCode& ec) { return unreachable(ec.message()); },
         .address_time_min = milliseconds(0),
-        .verify_host = options_.verify_host};
+        .verify_host = options_.verify_host,
+        .guards_password = !options_.names_protocol && !login.secret.empty()};
     const Result<void> connected = co_await socket_->open(*clock_, plan, weak_from_this());
     if (!connected) fail(connected.error());
     if (!failure_) start();

@@ -15,6 +15,7 @@ struct ConnectOptions {
   http::Target target;
   net::TlsContext tls;  // http::make_client_tls(); needed by target.tls
   bool verify_host = true;
+  bool names_protocol = true;  // false: no password goes to a public address without TLS
   std::string user;
   std::string password;
   credentials::Login login;  // if it changes(), it is asked for the password, and perhaps the user

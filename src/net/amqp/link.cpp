@@ -226,7 +226,10 @@ class ProtonLink final : public EngineLink {
   size_t credit() const override { return credit_ - std::min(credit_, taken_); }
 
   bool drain() override {
-    if (failure_ || pn_link_credit(link_) <= 0) return true;
+    if (failure_ || pn_link_credit(link_) <= 0) {
+      credit_ = std::min<size_t>(credit_, count_);
+      return true;
+    }
     if (!pn_link_get_drain(link_)) pn_link_drain(link_, 0);
     engine_->flush();
     return false;
@@ -415,6 +418,16 @@ Condition read_condition(pn_condition_t* from) {
 std::shared_ptr<EngineLink> open_link(std::shared_ptr<Engine> engine, pn_session_t* session,
                                       LinkOptions options) {
   return std::make_shared<ProtonLink>(std::move(engine), session, std::move(options));
+}
+
+async<Result<void>> await_drain(std::shared_ptr<Link> link, Clock& clock) {
+  const SteadyTime end = clock.steady() + milliseconds(2000);
+  while (!link->drain()) {
+    if (clock.steady() >= end) co_return Error(ErrorKind::timeout, "the broker does not answer");
+    co_await clock.sleep(milliseconds(5));
+  }
+  if (const Error* const failure = link->failure()) co_return *failure;
+  co_return Result<void>();
 }
 
 }  // namespace drom::amqp

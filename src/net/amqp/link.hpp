@@ -132,4 +132,7 @@ class Link {
   virtual Ticket propose(uint64_t id, const State& state) = 0;
 };
 
+// Drains the link, which shows that the peer has nothing more for it. Afterwards it has no credit.
+async<Result<void>> await_drain(std::shared_ptr<Link> link, Clock& clock);
+
 }  // namespace drom::amqp

@@ -92,6 +92,11 @@ async<Result<void>> connect_socket(std::shared_ptr<Wire> wire, Clock& clock, Con
   }
   if (!found) co_return std::move(found.error());
   if (Result<void> allowed = keep_public(*found, plan.target); !allowed) co_return allowed;
+  for (const tcp::endpoint& endpoint : *found) {
+    if (!plan.guards_password || plan.tls) break;
+    Result<void> allowed = http::allow_plain_password(plan.target.host, endpoint.address());
+    if (!allowed) co_return allowed;
+  }
   ErrorCode ec = asio::error::host_not_found;
   int64_t untried = std::ssize(*found);
   for (const tcp::endpoint& endpoint : *found) {

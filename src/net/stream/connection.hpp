@@ -35,9 +35,10 @@ struct ConnectPlan {
   milliseconds address_time_min{2000};
   bool verify_host = true;
   bool keep_alive = false;
+  bool guards_password = false;  // see http::allow_plain_password()
 };
 
-// Errors: plan.unreachable, not_connected (name), denied (no public address).
+// Errors: plan.unreachable, not_connected (name), denied (the kind of address).
 async<Result<void>> connect_socket(std::shared_ptr<Wire> wire, Clock& clock, ConnectPlan plan);
 // The second half, which can follow a proxy's tunnel. Errors: those of handshake_error().
 async<Result<void>> start_tls(std::shared_ptr<Wire> wire, Clock& clock, ConnectPlan plan);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
 #include <cstdint>
 
 namespace drom::http {
@@ -64,6 +66,24 @@ bool is_public(const Bytes16& b) {
 bool is_public_address(const ip::address& address) {
   return address.is_v4() ? is_public(address.to_v4().to_uint())
                          : is_public(address.to_v6().to_bytes());
+}
+
+Result<void> allow_plain_password(const std::string& host, const ip::address& address) {
+  if (!is_public_address(address)) return {};
+  Error out(
+      ErrorKind::denied, "the password would go to the public address of " + host + " without TLS",
+      "turn TLS on; to accept the risk, write its option as false, or a URL with the plain protocol");
+  out.blame = Blame::nobody;
+  return out;
+}
+
+Result<void> allow_plain_password(const std::string& host) {
+  boost::asio::io_context io;
+  boost::system::error_code unknown;
+  for (const auto& one : ip::tcp::resolver(io).resolve(host, "", unknown))
+    if (Result<void> allowed = allow_plain_password(host, one.endpoint().address()); !allowed)
+      return allowed;
+  return {};
 }
 
 }  // namespace drom::http

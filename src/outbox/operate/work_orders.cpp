@@ -6,6 +6,7 @@
 #include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/operate/outbox_work.hpp"
+#include "outbox/operate/replay.hpp"
 #include "outbox/operate/row_message.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/message.hpp"
@@ -261,6 +262,9 @@ async<Result<OutboxWork::Outcome>> OutboxWork::attempt(work::Order order, bool r
     events.push_back(row.item.event_id);
   }
   const std::string rows = row_list(syntax_.dialect, std::move(entries));
+  if (order.action == "replay" && !shape_.foreign())
+    done = co_await number_replays(transaction, syntax_.dialect, shape_, rows);
+  if (!done) co_return std::move(done.error());
   std::vector<sql::Command> changes;
   for (std::string& text : statements_of(order)) changes.push_back({std::move(text), {rows}});
   const auto original =

@@ -117,6 +117,14 @@ class CdcSource final : public LogSource {
   }
   DueWork due_work() const override { return watch_.due_work(slot_name(), stream_ != nullptr); }
 
+  // No table shows tableless events. They have arrived when a heartbeat behind them has.
+  async<Result<void>> confirm_drained() override {
+    if (awaited_beat_ == 0) awaited_beat_ = beats_ + 1;
+    if (generation_ == 0 || returned_beat_ >= awaited_beat_) co_return Result<void>();
+    if (streams() && beats_ < awaited_beat_) co_await beat();
+    co_return Error(ErrorKind::transient, slot_name() + " is behind the log");
+  }
+
  private:
   // The last thing that the log has said of how rows are read.
   enum class Logged : uint8_t { stream, polling, bad_publication };
@@ -336,6 +344,7 @@ class CdcSource final : public LogSource {
     for (auto& [lsn, text] : taken.heartbeats)
       if (text == beat_text_) came_back(lsn);
     const bool found = !taken.rows.rows.empty();
+    if (found) awaited_beat_ = 0;
     news_ = news_ || found;
     // Checkpoint a position without rows only occasionally; it just advances the slot.
     if (!found && now - place_at_ < kPlaceEvery) taken.rows.end.reset();
@@ -374,6 +383,7 @@ class CdcSource final : public LogSource {
 
   void came_back(sql::Lsn lsn) {
     beat_lsn_ = lsn;
+    returned_beat_ = beats_;
     watch_.reset();
     slot_.reached(lsn, 0);
     if (!beat_snapshot_) return;  // the statement has not answered yet
@@ -420,7 +430,7 @@ class CdcSource final : public LogSource {
   SteadyTime beat_at_{};
   SteadyTime look_at_{};
   bool news_ = false;  // rows since the last heartbeat
-  uint64_t beats_ = 0;
+  uint64_t beats_ = 0, returned_beat_ = 0, awaited_beat_ = 0;
   std::string beat_text_;
   std::optional<std::string> beat_snapshot_;  // of a heartbeat that has not come back
   sql::Lsn beat_lsn_ = 0;                     // where the last one came back

@@ -145,7 +145,6 @@ class ClaimWork {
 
   bool leased() const { return r_.machine().lease_valid(r_.clock.steady()); }
 
-  // A relay without buckets leaves the counting to the others.
   async<Result<void>> confirm_drained() {
     GivenUp lost;
     async<Result<Backlog>> count =
@@ -153,6 +152,8 @@ class ClaimWork {
     const Result<Backlog> found = co_await std::move(count);
     co_return is_drained(found);
   }
+
+  // A relay without buckets leaves the counting to the others.
   async<Result<milliseconds>> sample() {
     if (r_.machine().held_buckets() == 0) {
       keep(Backlog());

@@ -61,6 +61,10 @@ DueWork Distributor::due_work() const {
   return unopened_.with(interface_of<KnowsDueWork>(*source_)->due_work());
 }
 
+async<Result<void>> Distributor::confirm_drained() {
+  return interface_of<KnowsDueWork>(*source_)->confirm_drained();
+}
+
 async<Result<void>> Distributor::prepare() {
   std::vector<std::string> tables{options_.table};
   for (const std::string& name : expected_)

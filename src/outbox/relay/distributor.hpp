@@ -26,6 +26,7 @@ class Distributor {
   async<Result<void>> join();
   async<> leave();
   DueWork due_work() const;
+  async<Result<void>> confirm_drained();  // as in KnowsDueWork
 
  private:
   async<Result<void>> prepare();

@@ -182,15 +182,21 @@ class LogWork {
     }
   }
 
-  // A relay on standby leaves the counting to the leader.
   // The table itself has the rows that have failed.
   async<Result<void>> confirm_drained() {
     if (!source_) co_return Error(ErrorKind::transient, "it is not open");
     const Result<void> read = co_await source_->confirm_drained();
     if (!read) co_return read;
+    Result<std::optional<LogStatus>> log = std::optional<LogStatus>();
+    if (!r_.options.other_log) log = co_await log_status(r_.database, r_.options.table, 1);
+    if (!log) co_return Error(ErrorKind::transient, log.error().what);
+    if ((*log && (*log)->due > 0) || (r_.driver && r_.machine().outstanding() > 0))
+      co_return Error(ErrorKind::transient, "events are due");
     const Result<Backlog> held = co_await backlog(r_.database, own_shape(r_.options.table));
     co_return is_drained(held);
   }
+
+  // A relay on standby leaves the counting to the leader.
   async<Result<milliseconds>> sample() {
     if (r_.machine().leads(r_.clock.steady()) && !r_.options.other_log) {
       Result<std::optional<LogStatus>> found =

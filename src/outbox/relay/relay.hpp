@@ -35,6 +35,8 @@ struct TenantOptions {
   std::string query;
   bool databases = false;
   bool own_keys = false, own_sql = false;  // see OwnTenant
+  bool lacks_scope =
+      false;  // statements cannot follow the tenant, and the route has not accepted that
   explicit operator bool() const { return !pattern.empty() || !query.empty(); }
 };
 

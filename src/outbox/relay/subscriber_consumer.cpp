@@ -28,7 +28,9 @@ class SubscriberConsumer final : public ForwardingConsumer, public HoldAware, pu
     return interface_of<KnowsDueWork>(*inner_)->due_work().with(distributor_->due_work());
   }
   async<Result<void>> confirm_drained() override {
-    return interface_of<KnowsDueWork>(*inner_)->confirm_drained();
+    const Result<void> copied = co_await distributor_->confirm_drained();
+    if (!copied) co_return copied;
+    co_return co_await interface_of<KnowsDueWork>(*inner_)->confirm_drained();
   }
   bool needs_time_limit() const override { return true; }
   async<Result<void>> open() override {

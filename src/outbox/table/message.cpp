@@ -94,15 +94,19 @@ bool is_of_envelope(std::string_view name) {
   return name == kHeaderTypes || envelope::is_property_header(name);
 }
 
+Result<Value> parse_headers(const Value& stored) {
+  // Release 0.4 writes a repeated header as two members of one name, of which the last counts.
+  Result<Value> parsed = stored.is_object() ? Result<Value>(stored) : read_json(stored.raw());
+  // A json column holds the text of a log's row as a string.
+  if (parsed && parsed->is_text()) return read_json(std::string(parsed->raw()));
+  return parsed;
+}
+
 // Returns whether the row has the envelope of a record.
 Result<bool> restore_headers(const Value& stored, StoredTenant tenant, Exchange& exchange) {
   Headers& headers = exchange.message.headers;
-  const std::string_view text = stored.raw();
-  if (text.empty() && !stored.is_object()) return false;
-  // Release 0.4 writes a repeated header as two members of one name, of which the last counts.
-  Result<Value> parsed = stored.is_object() ? Result<Value>(stored) : read_json(text);
-  // A json column holds the text of a log's row as a string.
-  if (parsed && parsed->is_text()) parsed = read_json(std::string(parsed->raw()));
+  if (stored.raw().empty() && !stored.is_object()) return false;
+  Result<Value> parsed = parse_headers(stored);
   if (!parsed || !parsed->is_object())
     return Error(ErrorKind::data, "the column headers holds no JSON object",
                  "write it like {\"content-type\": \"application/json\"}, or leave it null");
@@ -123,6 +127,7 @@ Result<bool> restore_headers(const Value& stored, StoredTenant tenant, Exchange&
     for (const auto& [name, value] : *local->as_object())
       if (!is_engine_header(name))
         headers.set_before(name, from_json_value(value), HeaderOrigin::parameter);
+  if (const Value* const replay = members.find(kReplayHeader)) headers.set(kReplayHeader, *replay);
   if (const Value* const caught = members.find(kCaught)) exchange.caught = restore_error(*caught);
   if (const Value* const own = members.find(kOwnTenant); own && tenant == StoredTenant::attached)
     set_tenant(exchange, restored_tenant(*own));
@@ -244,6 +249,15 @@ Value store_headers(const Headers& headers, const HeaderFilter& filter, bool jso
     kept.append(std::string(kCaught), store_error(clean));
   }
   return kept.empty() ? Value() : Value(to_json(Value(std::move(kept))));
+}
+
+Value with_next_replay(const Value& stored) {
+  Result<Value> parsed =
+      stored.raw().empty() && !stored.is_object() ? Value(Object()) : parse_headers(stored);
+  if (!parsed || !parsed->is_object()) return stored;
+  const Value* const last = parsed->as_object()->find(kReplayHeader);
+  parsed->object().set(kReplayHeader, (last ? last->to_int().value_or(0) : 0) + 1);
+  return to_json(*parsed);
 }
 
 void drop_repeats(Object& members, std::string_view name) {

@@ -54,6 +54,9 @@ Value store_key(const Value& key);
 Value store_headers(const Headers& headers, const HeaderFilter& filter, bool json_body,
                     const Error* caught = nullptr, const OwnTenant* tenant = nullptr);
 
+// The column `headers` with the number of a further replay.
+Value with_next_replay(const Value& stored);
+
 // Leaves only the first value of a repeated header in the parsed column `headers`.
 void drop_repeats(Object& members, std::string_view name);
 

@@ -8,6 +8,7 @@ import uuid
 
 from durable_nodes import Cluster, available
 from tenant_key_cases import KeyCases
+from tenant_refusal_cases import Refusals
 from topology import Engine, judge, until
 
 RECORD = """transacted: { steps: [idempotentConsumer: { header: eventId, idempotentRepository: inbox, name: record,
@@ -322,7 +323,7 @@ class InSchemas(KeyCases, Scenarios):
         self.assertRegex(self.drom("doctor", offline=True), r"wrong.*it can run in the schema of a tenant")
 
 
-class Schemas(InSchemas, unittest.TestCase):
+class Schemas(Refusals, InSchemas, unittest.TestCase):
     def test_an_event_that_is_sent_on_keeps_its_type_and_has_a_stable_id(self):
         self.add("a", "b")
         self.start((self.cluster.folder / "routes.yaml").read_text() + f"""
@@ -349,7 +350,7 @@ class Schemas(InSchemas, unittest.TestCase):
         until(lambda: self.cluster.sql("SELECT type, status FROM outbox_own ORDER BY id") == [["first", "sent"], ["", "sent"]],
               "one new event")
 
-    def test_ids_of_sent_on_events_differ_by_header_and_yield_to_a_unique_index(self):
+    def test_ids_of_sent_on_events_differ_by_header_and_a_unique_index_takes_each_once(self):
         routes = (self.cluster.folder / "routes.yaml").read_text() + """
 - from: { uri: "outbox:first?maxPollDelay=50", steps: [to: "outbox:second", to: "outbox:single"] }
 - from: { uri: "outbox:second?maxPollDelay=50", steps: [to: "outbox:third"] }"""
@@ -362,7 +363,9 @@ class Schemas(InSchemas, unittest.TestCase):
         for count, change in enumerate(("", "", """, headers = '{"to": "bob"}'"""), 1):
             until(lambda change=change, count=count: count == 1 or self.cluster.sql(
                 f"UPDATE outbox_first SET status = 'due'{change} WHERE status = 'sent' RETURNING id"), "the replay")
-            until(lambda count=count: self.cluster.count("outbox_third") == self.cluster.count("outbox_single") == count, "the copies")
+            until(lambda count=count: self.cluster.count("outbox_third") == count, "the copies")
+        until(lambda: self.cluster.count("outbox_first WHERE status = 'sent'") == 1, "the last delivery")
+        self.assertEqual(self.cluster.count("outbox_single"), 2)
         self.assertEqual(self.cluster.sql("SELECT count(DISTINCT event_id) FROM outbox_third"), [["2"]])
 
     def test_statements_get_the_types_of_each_tenant_and_fail_without_its_schema(self):
@@ -400,47 +403,6 @@ class Schemas(InSchemas, unittest.TestCase):
         self.cluster.sql(f"REVOKE USAGE ON SCHEMA {self.place('a')} FROM {role}; UPDATE drom_timer SET due_at = 0")
         until(lambda: self.cluster.count("drom_timer WHERE last_error LIKE '%permission denied for schema%'") == 1, "the error")
         self.assertEqual((self.cluster.count("moods"), relay.stop()), (0, 0))
-
-    def warnings(self, source, steps, others=""):
-        path = self.cluster.folder / "checked.yaml"
-        path.write_text((self.cluster.folder / "routes.yaml").read_text() + f"""
-- beans: [{{ name: inbox, type: drom.sqlIdempotentRepository }}, {{ name: sagas, type: drom.sqlSagaService }}]
-- from: {{ uri: "outbox:x?tenants=t_*{source}", steps: [{steps}] }}
-- from:
-    uri: direct:on-book
-    steps:
-      - saga: {{ name: trip, correlation: {{ header: id }}, steps: [sagaWait: {{ name: ok, timeout: 1h }}] }}
-      - to: saga:signal?name=trip&event=ok&correlation=${{header.id}}
-      - to: {{ uri: "seda:q?durable=true", parameters: {{ timerKey: "${{header.id}}" }} }}
-- from:
-    uri: seda:q?durable=true
-    steps:
-      - transacted: {{}}
-      - idempotentConsumer: {{ header: eventId, idempotentRepository: inbox, steps: [to: "sql:DELETE FROM t"] }}
-      - idempotentConsumer: {{ header: id, idempotentRepository: inbox, steps: [log: b] }}
-      - aggregate: {{ correlationExpression: {{ header: id }}, aggregationStrategy: GroupedBody, completionTimeout: 1s,
-                      whenSourceIsFull: acknowledge, steps: [log: c] }}
-{others}""")
-        ran = subprocess.run([sys.argv[1], "validate", path], capture_output=True, text=True)
-        return ran.returncode, sorted(re.findall(r"all tenants share this (\w+)",
-                                                 ran.stdout + ran.stderr) + re.findall(r"have (no tenant)", ran.stderr))
-
-    def test_keys_that_tenants_share_are_refused(self):
-        none = "&tenantScope=none"
-        call, shared = 'toD: "direct:on-${header.eventType}"', ["correlation", "correlation", "correlationExpression", "key", "timerKey"]
-        self.assertEqual(self.warnings(none, call), (78, shared))
-        self.assertEqual(self.warnings("", call), (0, []))
-        self.assertEqual(self.warnings(none, 'setHeader: { name: id, simple: "${header.tenant}/${body}" }, ' + call), (0, []))
-        self.assertEqual(self.warnings(none, 'setHeader: { name: id, simple: "tenant-${body[tenant_no]}" }, ' + call), (78, shared))
-        self.assertEqual(self.warnings(none, 'toD: "log:${header.tenant}"'), (0, []))
-        self.assertEqual(self.warnings("", 'to: "outbox:y"', '- from: { uri: "outbox:y", steps: [to: "direct:on-book"] }'), (0, []))
-        for scope, found in ("keys", []), ("all", ["no tenant"]):
-            self.assertEqual(self.warnings(f"&tenantScope={scope}", call, '- from: { uri: "direct:web", steps: [to: "direct:on-book"] }'),
-                             (78 if found else 0, found))
-        shared_route = '- from: { uri: "direct:web", steps: [to: "direct:stop"] }\n- from: { uri: "direct:stop", steps: [to: "%s"] }'
-        for target, found in ("seda:t?durable=true&operation=cancel&timerKey=${body}", []), ("sql:DELETE FROM t", ["no tenant"]):
-            self.assertEqual(self.warnings("", 'to: "direct:stop"', shared_route % target)[1], found)
-        self.assertEqual(self.warnings("&tenantScope=all&tenantKind=database", call)[0], 78)
 
 
 class Databases(Scenarios, unittest.TestCase):

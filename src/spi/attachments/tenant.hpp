@@ -60,7 +60,9 @@ struct TenantSources {
   std::vector<Lister> places;
   std::map<std::string, bool> routes;  // by id: whether it attaches the tenant
   std::set<std::string> data_sources;  // see OwnTenant
-  std::set<std::string> relays;        // the routes that get the tenant back from an outbox
+  std::set<std::string>
+      of_databases;              // the data sources of tenants whose statements cannot follow them
+  std::set<std::string> relays;  // the routes that get the tenant back from an outbox
 };
 
 }  // namespace drom

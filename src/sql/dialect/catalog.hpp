@@ -66,6 +66,7 @@ struct CatalogSql {
   // Returns a name, a column if only a change of that one counts, the cause, and 1 if it can also reach
   // the engine's tables; those come first. It finds all links only where Syntax::pipelines holds.
   Piece<0> links;
+  Piece<0> newest_trigger;  // a value that changes with each new one. Empty: `links` is as cheap.
   // Has a row if the table $1 can give a new row the number of a deleted one. Empty: none does.
   Piece<0> reuses_numbers;
 

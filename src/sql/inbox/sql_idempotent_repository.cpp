@@ -177,12 +177,13 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
     co_return Result<void>();
   }
 
-  async<std::string> source_of(std::string consumer) override {
+  async<Result<std::string>> source_of(std::string consumer) override {
     List key{Value(table_), Value(std::move(consumer))};
     const Result<sql::Rows> rows = co_await database_.execute(
         "SELECT source FROM drom_inbox_info WHERE inbox = $1 AND consumer = $2", std::move(key));
-    co_return rows && !rows->rows.empty() ? rows->rows[0][0].to_text()
-                                          : "";  // the table is optional
+    // The table is optional.
+    if (!rows && !is_known_refusal(rows.error())) co_return rows.error();
+    co_return rows && !rows->rows.empty() ? rows->rows[0][0].to_text() : std::string();
   }
 
   async<Names> consumers_of(std::string source, std::string consumer) override {

@@ -57,6 +57,21 @@ class Quick(Migrations):
         self.start(tables + ",public.stock", columnExcludeList="public.*.body,public.items.n")
         self.assertEqual(self.bodies(2), [{"id": 1, "n": 1}, {"id": 2, "n": 8}])
 
+    def test_an_excluded_column_stays_hidden_if_no_look_has_seen_its_migration(self):
+        self.sql("CREATE TABLE t1 (id integer PRIMARY KEY); CREATE TABLE t2 (id integer PRIMARY KEY, ssn text, note text); "
+                 "INSERT INTO t1 VALUES (0)")
+        options = {"columnExcludeList": r"public.t\d.ssn"}
+        self.start("public.t.*", **options)
+        self.got(1)
+        self.stop_after_loads()
+        for change in ("ALTER TABLE t1 ADD ssn text; INSERT INTO t1 VALUES (1, 'secret')",
+                       "ALTER TABLE t1 RENAME ssn TO tax_id; INSERT INTO t1 VALUES (2, 'secret')",
+                       "ALTER TABLE t2 RENAME note TO x; ALTER TABLE t2 RENAME ssn TO note; INSERT INTO t2 VALUES (3, 'secret')",
+                       "ALTER TABLE t2 RENAME note TO ssn; ALTER TABLE t2 RENAME x TO note; INSERT INTO t2 VALUES (4, 'secret', 'open')"):
+            self.sql(change)
+        self.start("public.t.*", **options)
+        self.assertEqual(self.bodies(4), [{"id": 1}, {"id": 2}, {"id": 3}, {"id": 4, "note": "open"}])
+
     def test_without_snapshots_a_new_table_is_loaded_and_an_old_one_is_not(self):
         self.sql(f"{ITEMS}; CREATE TABLE old (id integer PRIMARY KEY); INSERT INTO items VALUES (0); INSERT INTO old VALUES (0)")
         self.start("public.items.*", snapshotMode="no_data")

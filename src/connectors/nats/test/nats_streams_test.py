@@ -78,7 +78,7 @@ class Streams(Case):
         drom = self.start(served("send", *sends, {"setBody": {"simple": "[${header[nats.duplicate]}]"}}))
         self.assertEqual([drom.post("send", body) for body in "xxy"], ["[]", "[true]", "[]"])
         self.assertEqual(self.nats.bodies("news"), list("xxyy"))
-        self.assertIn("a replay reaches it only after its duplicate window", drom.log())
+        self.assertIn("has dropped a message as a duplicate", drom.log())
 
     def test_equal_parts_of_a_split_are_no_duplicates(self):
         self.nats.add(["a,a"], eventId="one")

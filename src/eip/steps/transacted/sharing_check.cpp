@@ -40,18 +40,38 @@ async<bool> SharingCheck::allows(const Scope& scope) {
         scope.route,
         "messages do not share the transaction of the block with `batch`, because " + obstacle);
   allowed = obstacle.empty();
-  if (allowed && links_->wanted && all_.changes) co_await note_links(scope);
+  Exchange alone;
+  if (allowed && links_->wanted && all_.changes) co_await note_links(alone, scope);
   co_return allowed;
 }
 
-async<> SharingCheck::note_links(const Scope& scope) {
+async<Result<void>> SharingCheck::confirm_tables(Exchange& exchange, const Scope& scope) {
+  const auto& query = sql::Syntax::of(all_.changes->dialect()).catalog.newest_trigger;
+  std::string newest;
+  if (query) {
+    const Result<sql::Rows> rows = co_await sql::execute(exchange, *all_.changes, query(), List());
+    if (!rows) co_return rows.error();
+    newest = "#" + rows->rows.at(0).at(0).to_text();
+  }
+  if (!query || newest != newest_trigger_) co_await note_links(exchange, scope);
+  newest_trigger_ = std::move(newest);
+  if (!links_->reach_own_tables) co_return Result<void>();
+  Error out(ErrorKind::transient, "the statements have to run in another order, because " + link_);
+  out.blame = Blame::nobody;
+  co_return out;
+}
+
+async<> SharingCheck::note_links(Exchange& exchange, const Scope& scope) {
   const sql::Syntax& syntax = sql::Syntax::of(all_.changes->dialect());
-  if (!syntax.catalog.links) co_return;
+  if (!syntax.catalog.links) {
+    links_->reach_own_tables = true;
+    co_return;
+  }
   std::string words = " ";
   for (const sql::TableUse& one : statements_)
     for (const std::string& name : one.names) words += name + ' ';
   const Result<sql::Rows> links =
-      co_await all_.changes->execute(syntax.catalog.links(), List(1, Value(words)));
+      co_await sql::execute(exchange, *all_.changes, syntax.catalog.links(), List(1, Value(words)));
   std::string found = links ? "" : "the catalog cannot be read: " + links.error().what;
   links_->reach_own_tables =
       !links || std::ranges::any_of(statements_, &sql::TableUse::has_odd_name);

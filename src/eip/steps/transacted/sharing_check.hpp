@@ -18,18 +18,24 @@ class SharingCheck {
   std::string written_obstacle() const;
   // Reads the catalog once a minute, and logs each new obstacle. False also while it cannot be read.
   async<bool> allows(const Scope& scope);
+  // True if the order of statements can rest on tables without a trigger.
+  bool trusts_tables() const { return needs_links() && all_.changes && !links_->reach_own_tables; }
+  // Call it after such statements, whose locks keep a new trigger out until the commit. An error means
+  // that they have to run again.
+  async<Result<void>> confirm_tables(Exchange& exchange, const Scope& scope);
+  uint64_t uses() const { return links_->uses; }
   bool needs_links() const { return links_ && links_->wanted; }
   bool has_plain_tables() const { return has_plain_tables_; }  // see BatchMember
 
  private:
   // Empty if there is none.
   async<Result<std::string>> find_obstacle() const;
-  async<> note_links(const Scope& scope);
+  async<> note_links(Exchange& exchange, const Scope& scope);
 
   sql::TableUse all_;  // of all statements; its names are the written tables
   std::vector<sql::TableUse> statements_;
   std::shared_ptr<sql::Links> links_;
-  std::string obstacle_, link_;
+  std::string obstacle_, link_, newest_trigger_;
   bool has_plain_tables_ = false;
   SteadyTime known_until_ = SteadyTime::min();
 };

@@ -79,6 +79,7 @@ constexpr CatalogSql kMysqlCatalog = {
         "SELECT event_object_table, NULL, 'has a trigger', 1 FROM information_schema.triggers WHERE "
         "event_object_schema = database() AND locate(CAST(concat(' ', lower(event_object_table), ' ') AS binary), "
         "CAST($1 AS binary)) > 0",
+    .newest_trigger = "",
     .reuses_numbers = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "

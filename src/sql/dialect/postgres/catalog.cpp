@@ -145,6 +145,7 @@ UNION SELECT above FROM t JOIN (SELECT inhrelid, inhparent FROM pg_inherits
   WHERE classid = 'pg_rewrite'::regclass AND refclassid = 'pg_class'::regclass) AS e(oid, above) USING (oid))
 SELECT DISTINCT relname::text FROM t JOIN pg_class USING (oid))",
     .links = kLinks,
+    .newest_trigger = "SELECT max(oid)::text FROM pg_trigger",
     .reuses_numbers = "",
     .all_columns =
         "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "

@@ -72,6 +72,7 @@ SELECT name FROM t UNION SELECT k."table" FROM t, pragma_foreign_key_list(t.name
     .links =
         "SELECT tbl_name, NULL, 'has a trigger', 1 FROM sqlite_master WHERE type = 'trigger' AND "
         "instr($1, ' ' || lower(tbl_name) || ' ') > 0",
+    .newest_trigger = "",
     .reuses_numbers =
         "SELECT 1 FROM sqlite_master WHERE name = $1 COLLATE NOCASE AND sql NOT LIKE '%AUTOINCREMENT%'",
     .all_columns =

@@ -109,6 +109,7 @@ constexpr CatalogSql kSqlserverCatalog = {
         "LIKE 'Babelfish%'",
     .checked_at_commit = "",
     .links = "",
+    .newest_trigger = "",
     .reuses_numbers = "",
     .all_columns =
         "SELECT c.TABLE_SCHEMA, c.TABLE_NAME, c.COLUMN_NAME, CASE WHEN c.DATA_TYPE LIKE '%datetime%' THEN "
