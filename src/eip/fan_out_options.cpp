@@ -3,6 +3,7 @@
 #include "eip/named_bean.hpp"
 #include "eip/own_merge.hpp"
 #include "spi/background_work.hpp"
+#include "spi/deliveries.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -112,6 +113,8 @@ std::optional<FanOut> FanOut::make(const StepSpec& spec, const Config& config, P
   if (!use_own_merge(out.rules.merge, spec, config, branches ? MergeOf::branches : MergeOf::parts,
                      context))
     return std::nullopt;
+  if (out.rules.by_name || out.rules.merge.skips_failed)
+    out.rules.delivering = Deliveries::add_block(context);
   out.rules.pieces = !branches;
   out.rules.stop_on_exception = config.flag("stopOnException");
   out.rules.shares_unit_of_work = config.flag("shareUnitOfWork");

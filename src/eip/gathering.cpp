@@ -104,6 +104,9 @@ bool Gathering::survives(size_t index, Exchange& failed) {
     return was_turned_back(*failed.error) && !tolerant;
   if (tolerant && Handling::lacks_dead_letter(failed)) return false;
   if (rules_.counts_failures() && may_be_outage(*failed.error)) return false;
+  // No later step learns that a branch is missing.
+  if (rules_.delivering && rules_.delivering->ends_message && waits_out_outage(failed))
+    return false;
   // The later pieces would overtake it, and come again with the whole message.
   if (rules_.pieces && waits_out_outage(failed) && !failed.error->destination &&
       failed.error->kind == ErrorKind::not_connected)

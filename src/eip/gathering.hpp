@@ -16,6 +16,7 @@
 
 namespace drom {
 
+struct Delivering;
 struct Handling;
 
 struct GatherRules {
@@ -28,6 +29,7 @@ struct GatherRules {
   // Failures are tolerated until they reach this number or this share of the parts so far. 0: off.
   size_t failures_max = 0;
   double failure_share_max = 0;
+  std::shared_ptr<const Delivering> delivering = {};  // of the step; null: it fails with any part
 
   // True if the whole ends when the error of any part was handled.
   bool ends_when_handled() const { return shares_unit_of_work || (pieces && merge.keeps_one); }

@@ -4,7 +4,9 @@
 
 #include "generated/header_names.hpp"
 #include "model/attachment.hpp"
+#include "model/first_attempt.hpp"
 #include "spi/arrival.hpp"
+#include "spi/call_place.hpp"
 #include "spi/load/call_sites.hpp"
 #include "spi/step_ids.hpp"
 
@@ -37,38 +39,7 @@ uint64_t mark_of(const Headers::Entry& header) {
   return call_hash(header_key(header.first), header.second.to_text());
 }
 
-// An id that came with the message. A header with another value was set by the route, and wins.
-struct Carried {
-  std::string header;
-  std::string base;  // empty: the header's value
-
-  const std::string& value() const { return base.empty() ? header : base; }
-};
-
-struct Origin {
-  Carried id, event, key;
-  bool lasting = true;           // the id survives a restart
-  bool is_reusable = false;      // a later event can have the same id
-  bool key_is_received = false;  // so a step that sets the same value has chosen it
-  std::string saga_key;
-  std::optional<std::vector<const AsyncProcessor*>> earlier_actions;
-  // For each part and target, the place of the call that has the id without a suffix.
-  std::map<std::pair<uint64_t, uint64_t>, uint64_t> first_calls;
-  std::optional<std::set<uint64_t>> received;  // marks of headers; nullopt: not watched
-};
-
-}  // namespace
-
-struct CallPlace {
-  std::shared_ptr<Origin> origin;
-  CallPlacePtr outer = {};
-  uint64_t step = 0;  // the key of the step that has entered this frame; 0: none
-  uint64_t path = 0;
-  bool later_part = false;
-  std::string parts = {};  // "/INDEX" for each split and loop; only in a saga
-};
-
-namespace {
+using Origin = CallOrigin;
 
 // The place goes to the end of the list, because some steps look only at the newest attachment.
 // NOLINTNEXTLINE(misc-no-recursion): an exchange has few attachments
@@ -102,9 +73,10 @@ Origin origin_in(const Headers& headers) {
 
 // A program can give each of its starts the same instance name, and serials begin at 1 again.
 std::string unique_id(const Exchange& exchange, const EvalEnv& env) {
-  std::string out = std::string(env.instance()) + "-" + std::to_string(exchange.serial);
+  const FirstAttempt first = FirstAttempt::of(exchange);
+  std::string out = std::string(env.instance()) + "-" + std::to_string(first.serial);
   if (env.instance().starts_with("drom-")) return out;
-  return out + "-" + std::to_string(exchange.created.time_since_epoch().count());
+  return out + "-" + std::to_string(first.created.time_since_epoch().count());
 }
 
 void set_or_erase(Headers& headers, std::string_view name, std::string value) {
@@ -304,11 +276,6 @@ bool is_later_part(const Exchange& exchange) {
   return (place && place->later_part) || !own_text(exchange.message.headers, kLaterPart).empty();
 }
 
-std::string saga_key(const Exchange& exchange) {
-  const CallPlacePtr place = call_place(exchange);
-  return place ? place->origin->saga_key + place->parts : std::string();
-}
-
 void begin_calls(Exchange& exchange, const EvalEnv& env, std::string source_id) {
   const Headers& headers = exchange.message.headers;
   Origin origin = origin_in(headers);
@@ -371,7 +338,8 @@ void enter_part(Exchange& part, const CallPlacePtr& whole, int64_t index) {
   move_to(part,
           std::make_shared<CallPlace>(CallPlace{
               whole->origin, whole, 0, call_hash(whole->path, name), whole->later_part || index > 0,
-              whole->origin->saga_key.empty() ? std::string() : whole->parts + name}));
+              whole->origin->saga_key.empty() ? std::string() : whole->parts + name,
+              call_hash(whole->parts_path, name)}));
 }
 
 void enter_frame(Exchange& exchange, const Scope& scope, std::string_view name) {
@@ -380,7 +348,7 @@ void enter_frame(Exchange& exchange, const Scope& scope, std::string_view name) 
   move_to(exchange, std::make_shared<CallPlace>(CallPlace{
                         outer->origin, outer, CallSites::step_key(scope.route, scope.step),
                         call_hash(call_hash(outer->path, scope.step), name), outer->later_part,
-                        outer->parts}));
+                        outer->parts, outer->parts_path}));
 }
 
 CallFrame::CallFrame(Exchange& exchange, const Scope& scope, std::string_view name)
@@ -416,20 +384,6 @@ void store_call_place(Exchange& exchange) {
     if (!carried->value().empty())
       exchange.message.headers.set(
           name, call_digest(origin.saga_key + carried->value(), std::to_string(place->path)));
-}
-
-void GroupId::add(const Exchange& member) {
-  const CallPlacePtr place = call_place(member);
-  if (!place) return;
-  const Origin& origin = *place->origin;
-  const std::string& id = origin.saga_key.empty() ? origin.id.value() : origin.saga_key;
-  // Sums, because members can arrive in another order after a restart.
-  high_ += call_hash(place->path, id);
-  low_ += call_hash(~place->path, id);
-}
-
-void GroupId::name(Exchange& group) const {
-  if (high_ != 0) begin_calls_as(group, call_digest(std::to_string(high_), std::to_string(low_)));
 }
 
 void watch_headers(Exchange& exchange) {
@@ -492,6 +446,8 @@ void capture_call_ids(Exchange& send, const Scope& scope, const Receiver* to,
   set_or_erase(headers, kStoredId, id);
   set_or_erase(headers, kStoredEvent, id);
   headers.erase(kStoredKey);
+  if (const std::string delivery = own_text(headers, kDeliveryId); !delivery.empty())
+    headers.set(kDeliveryId, delivery + part_suffix(send));
   calls.leave_place(headers);
   end_calls(send);  // the outbox stores these ids as they are
 }

@@ -77,6 +77,12 @@ std::string event_id(const Exchange& exchange, const Scope& scope, const Receive
 std::string idempotency_key(const Exchange& exchange, const Scope& scope, const Receiver& to);
 // True after the first part of a split or round of a loop.
 bool is_later_part(const Exchange& exchange);
+// What tells a part or a group from the other messages that have its header eventId. Empty for a message
+// that has that id for itself.
+std::string event_id_suffix(const Exchange& exchange);
+std::string stored_id_suffix(const Exchange& exchange);  // for the id that an outbox has given
+// The same for the parts of a message with any other id.
+std::string part_suffix(const Exchange& exchange);
 // The key of the saga's call and part, which its targets must honour; empty outside a durable saga.
 std::string saga_key(const Exchange& exchange);
 

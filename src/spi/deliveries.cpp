@@ -22,8 +22,9 @@ struct Ways {
   bool sole = false;    // all do, with no other send before or after
   bool last = false;    // all do, and then end their message
   bool in_saga = false;
-  bool chosen = false;  // some pass a choice
-  bool spent = false;   // some have had an effect
+  bool chosen = false;    // some pass a choice
+  bool spent = false;     // some have had an effect
+  bool followed = false;  // some go on to a step with an effect
   bool operator==(const Ways&) const = default;
 };
 
@@ -60,20 +61,23 @@ class WayFinder {
     out.last = out.last && at.last;
     out.chosen = (out.chosen && route.is_inline) || at.chosen;
     out.spent = (out.spent && route.is_inline) || !at.fresh;
+    out.followed = (out.followed && route.is_inline) || !at.last;
     return out;
   }
 
  private:
   // Counts the calls to one source, and those for which each fact holds.
   struct Tally {
-    size_t calls = 0, stored = 0, sole = 0, last = 0, in_saga = 0, chosen = 0, spent = 0;
+    size_t calls = 0, stored = 0, sole = 0, last = 0, in_saga = 0, chosen = 0, spent = 0,
+           followed = 0;
     Ways ways() const {
       return {stored > 0,
               stored > 0 && sole == calls,
               stored > 0 && last == calls,
               in_saga > 0,
               chosen > 0,
-              spent > 0};
+              spent > 0,
+              followed > 0};
     }
   };
 
@@ -89,6 +93,7 @@ class WayFinder {
     tally.in_saga += now.in_saga != was.in_saga ? 1 : 0;
     tally.chosen += now.chosen != was.chosen ? 1 : 0;
     tally.spent += now.spent != was.spent ? 1 : 0;
+    tally.followed += now.followed != was.followed ? 1 : 0;
     if (tally.ways() == before) return;
     for (const RouteGraph::Route* const called : graph_.consumers(call.source))
       for (size_t i = called->calls.begin; i < called->calls.end; ++i) open_.push_back(i);
@@ -186,7 +191,7 @@ void Deliveries::finish(BuildContext& context) {
   }
   for (const Send& block : blocks_) {
     const Ways ways = finder.to(*block.place.route, block.place.position);
-    block.result->ends_message = !ways.in_saga && ways.last;
+    block.result->ends_message = !ways.in_saga && !ways.followed;
   }
   for (const Send& send : sends_) {
     if (!send.written.asks) continue;

@@ -63,7 +63,8 @@ class Deliveries {
   size_t sends() const { return sends_.size(); }
   // finish() fills the result.
   static std::shared_ptr<const Delivering> add_send(BuildContext& context, Written written);
-  // The same for the current step as a whole, which is no send itself.
+  // The same for the current step as a whole, which is no send itself. It ends its message unless a later
+  // effect is known.
   static std::shared_ptr<const Delivering> add_block(BuildContext& context);
   // The same for the way to the current step. `own` is what the step itself chooses.
   static std::shared_ptr<const SendWay> add_way(BuildContext& context, SendWay own = {});

@@ -1,10 +1,14 @@
 #include "spi/outage_rule.hpp"
 
 #include <algorithm>
+#include <ranges>
 
+#include "base/refusal.hpp"
+#include "base/text.hpp"
 #include "machines/verdict.hpp"
 #include "spi/attachments/caller.hpp"
 #include "spi/exception_match.hpp"
+#include "spi/load/option_reads.hpp"
 #include "spi/step_support.hpp"
 #include "spi/traits.hpp"
 
@@ -25,6 +29,50 @@ bool are_idle(std::span<const StepSpec> steps, const Registry& registry,
   return true;
 }
 
+ptrdiff_t count_of(std::string_view text, std::string_view part) {
+  return std::ranges::distance(std::views::split(text, part)) - 1;
+}
+
+// True if a send gets the body, or something that can be made of it. `has_body` follows the steps.
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the route file
+bool sends_body(std::span<const StepSpec> steps, bool& has_body, BuildContext& context) {
+  const auto carries = [&](const Reads& reads) {
+    return (reads.body && has_body) || reads.outside || !reads.variables.empty() ||
+           !reads.properties.within({"CamelExceptionCaught"});
+  };
+  for (const StepSpec& step : steps) {
+    const OptionText* const value = step.find("expression");
+    if (value && is_among(step.name, {"setBody", "transform"}))
+      has_body = carries(option_reads(*value, context));
+    if (const OptionText* const uri = step.find("uri")) {
+      const std::string text = resolved_text(*uri, context);
+      const ComponentInfo* const target = context.registry().component_of(text);
+      // A statement takes only the values that it names. One that names no expression can name any.
+      const bool takes_all = !target || !target->path_is_code || !text.contains("${") ||
+                             count_of(text, "#") > count_of(text, "#${");
+      const bool sends = (takes_all && has_body) || step.find("variableSend") ||
+                         carries(text_reads(text, uri->where, context));
+      if (sends && !(target && target->only_shows)) return true;
+    }
+    if (sends_body(step.steps, has_body, context)) return true;
+    for (const StepSpec& clause : step.clauses)
+      if (sends_body(clause.steps, has_body, context)) return true;
+  }
+  return false;
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the route file
+bool sets_nothing(std::span<const StepSpec> steps, const Registry& registry) {
+  return std::ranges::all_of(steps, [&](const StepSpec& step) {
+    const StepTraits traits = traits_of(step, registry);
+    return (traits.only_shows || traits.only_sends || traits.chooses) &&
+           sets_nothing(step.steps, registry) &&
+           std::ranges::all_of(step.clauses, [&](const StepSpec& clause) {
+             return sets_nothing(clause.steps, registry);
+           });
+  });
+}
+
 }  // namespace
 
 bool waits_out_outage(const Exchange& exchange) {
@@ -36,7 +84,9 @@ bool names_outage(std::span<const std::string> exceptions, const Error& error) {
   bad_message.kind = ErrorKind::rejected;
   return std::ranges::any_of(exceptions, [&](const std::string& name) {
     const std::optional<int> distance = exception_distance(name, error);
-    return distance && (*distance == 0 || !matches_exception(name, bad_message));
+    // A connector has one class for all its failures, so only a code or a refusal is exact.
+    const bool is_exact = distance == 0 && (is_refusal(error) || !name.ends_with("Exception"));
+    return is_exact || (distance && !matches_exception(name, bad_message));
   });
 }
 
@@ -52,10 +102,14 @@ HandlerEffect::HandlerEffect(std::span<const StepSpec> steps, size_t first_call,
     : graph_(&RouteGraph::of(context)),
       calls_{first_call, graph_->next_call()},
       decides_(!are_idle(steps, context.registry(), [](const StepSpec&) { return true; })),
-      stops_(!steps.empty() && traits_of(steps.back(), context.registry()).ends_message) {}
+      stops_(!steps.empty() && traits_of(steps.back(), context.registry()).ends_message),
+      only_shows_(sets_nothing(steps, context.registry()) && only_show(steps, context.registry())) {
+  bool has_body = true;
+  sends_body_ = steps.empty() || sends_body(steps, has_body, context);
+}
 
 bool HandlerEffect::drops() const {
-  if (decides_) return false;
+  if (decides_ || !sends_body_) return !decides_;
   for (size_t i = calls_.begin; i < calls_.end; ++i) {
     const RouteGraph::Call& call = graph_->calls()[i];
     if (!call.producer) return false;

@@ -5,7 +5,7 @@
 
 #include <span>
 
-#include "spi/route_graph.hpp"
+#include "spi/deliveries.hpp"
 
 namespace drom {
 
@@ -27,6 +27,11 @@ class HandlerEffect {
 
   // True if nothing keeps the message, and no `stop` says that this is meant. Needs all routes.
   bool drops() const;
+  // The same for a handler of a block. Unless that ends the message, the later steps can do without it,
+  // if the handler gives them a substitute.
+  bool drops_at(const Delivering& block) const {
+    return (block.ends_message || only_shows_) && drops();
+  }
   bool stops() const { return stops_; }  // the last step is `stop`
 
  private:
@@ -34,6 +39,8 @@ class HandlerEffect {
   RouteGraph::Range calls_;
   bool decides_ = false;  // by `stop`, or by code that the engine cannot see into
   bool stops_ = false;
+  bool only_shows_ = true;
+  bool sends_body_ = true;  // false: its sends only tell of the failure
 };
 
 }  // namespace drom

@@ -22,7 +22,9 @@ class StepIdUsers {
     const RouteGraph& graph = RouteGraph::of(context);
     if (users.reached_.empty())
       users.reached_ = graph.pass_to_callers(
-          [&](const RouteGraph::Route& one) { return users.routes_.contains(one.id) ? 1U : 0U; },
+          [&](const RouteGraph::Route& one) {
+            return users.routes_.contains(one.id) || one.computes_targets ? 1U : 0U;
+          },
           [](size_t, const RouteGraph::Route&) { return true; });
     return users.reached_.at(&graph.routes().at(route)) != 0;
   }

@@ -17,6 +17,16 @@ SEED = int(os.environ.get("DROM_SEED", "1"))
 SHRUNK_MAX = int(os.environ.get("DROM_SHRINK", "1"))
 
 
+# Source, steps, target and handler of routes that have broken the law. Each run begins with them.
+BROKEN_ONCE = (
+    ("outbox", ("computed", "fallback"), "webhook", None), ("queue", ("computed", "seda", "catch"), "inbox", "logs"),
+    ("outbox", ("followed", "catch"), "sql", None), ("outbox", ("failover",), "http", None), ("outbox", ("merged",), "http", None),
+    ("poll", (), "http", "alerts"), ("file", (), "sql", "names a class"), ("outbox", ("split",), "inbox by id", None),
+    ("outbox", ("split", "durable"), "inbox by id", None), ("outbox", ("split", "computed"), "inbox by id", None),
+    ("queue", ("split", "stored send"), "inbox by id", None), ("poll", ("computed", "merged"), "http", None),
+)
+
+
 def run(kind, shapes):
     with Trial(PROGRAM, kind, shapes, f"{SEED}/{shapes[0].number}") as trial:
         return trial.run()
@@ -29,7 +39,8 @@ def shrink(kind, shape):
 class Law(unittest.TestCase):
     def holds(self, kind, count, together, brokers=()):
         count = int(os.environ.get("DROM_ROUTES", count))
-        shapes = [Shape.of(SEED, number, brokers) for number in range(count)]
+        shapes = [Shape(number, *one) for number, one in enumerate(BROKEN_ONCE)]
+        shapes += [Shape.of(SEED, number, brokers) for number in range(len(shapes), count)]
         with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("DROM_JOBS", "3"))) as pool:
             trials = list(pool.map(lambda first: run(kind, shapes[first:first + together]), range(0, count, together)))
         refused = collections.Counter(re.sub(", because.*", "", error) for trial in trials for error in trial.refused.values())

@@ -1,5 +1,7 @@
 #include "connectors/seda/seda_durable.hpp"
 
+#include <format>
+
 #include "base/moment.hpp"
 #include "connectors/seda/seda_endpoint.hpp"
 #include "durable/delivery.hpp"
@@ -12,8 +14,10 @@
 #include "spi/batch_cut.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/former_key.hpp"
+#include "spi/load/call_sites.hpp"
 #include "spi/option_sides.hpp"
 #include "spi/span_names.hpp"
+#include "spi/step_ids.hpp"
 #include "spi/step_support.hpp"
 #include "spi/traits.hpp"
 #include "spi/with_call_ids.hpp"
@@ -21,6 +25,8 @@
 namespace drom::seda {
 namespace {
 
+// Stored. The delivery id of a message that its source can deliver, and the route store, again.
+constexpr std::string_view kRepeatableId = "drom.deliveryId";
 constexpr milliseconds kWaitMax = std::chrono::hours(24);
 constexpr milliseconds kDelayMax = kWaitMax * 365 * 10'000;
 
@@ -169,8 +175,17 @@ class DurableProducer final : public Producer {
         row.moment =
             (now.time_since_epoch() / milliseconds(1)) + std::min(*wait, kDelayMax).count();
     }
+    Headers& headers = exchange.message.headers;
+    if (const std::string id = exchange.redeliverable ? step_id(exchange, scope) : "";
+        !id.empty()) {
+      const Value* const written = headers.find("outbox.createdAt");
+      const std::string facts = std::format("{} {} {}", id, headers.text(durable::kDeliveryId),
+                                            written ? written->to_text() : "");
+      headers.set(kRepeatableId, call_digest(facts, exchange.message.body.to_text()));
+    }
     std::swap(exchange.key, row.key);
     Result<std::string> message = durable::store_message(exchange);
+    headers.erase(kRepeatableId);
     std::swap(exchange.key, row.key);
     if (!message) return message.error();
     // Nothing addresses this key, so it gets the prefix also if it has one, as the rows that wait did.
@@ -198,6 +213,7 @@ class DurableEndpoint final : public Endpoint, public EndpointSpans {
     return messaging::facts(level, {"drom.seda", uri().substr(uri().find(':') + 1)});
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
+    StepIdUsers::add(context_);
     return with_call_ids(std::unique_ptr<Producer>(std::make_unique<DurableProducer>(s_)), context_,
                          {.endpoint = uri(), .service = uri(), .stores = true}, TypeOf::nothing);
   }
@@ -208,6 +224,10 @@ class DurableEndpoint final : public Endpoint, public EndpointSpans {
     ++place_.readers;
     const auto mark = [recovery = s_.recovery](Exchange& exchange, const durable::Delivery& one) {
       durable::mark(exchange, one, recovery);
+      Headers& headers = exchange.message.headers;
+      if (const std::string id(headers.text(kRepeatableId)); !id.empty())
+        headers.set(durable::kDeliveryId, id);
+      headers.erase(kRepeatableId);
       if (one.timer)
         attach_lasting(exchange, typeid(RunningTimer),
                        std::make_shared<RunningTimer>(RunningTimer{one.id}));

@@ -14,12 +14,12 @@
 #include "connectors/sql/sql_later.hpp"
 #include "connectors/sql/sql_marks.hpp"
 #include "connectors/sql/sql_repeats.hpp"
+#include "model/first_attempt.hpp"
 #include "model/polled_row.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/source_failures.hpp"
 #include "sql/dialect/syntax.hpp"
 #include "sql/route_call.hpp"
-#include "sql/row_spool.hpp"
 #include "sql/schemas.hpp"
 #include "sql/tokens.hpp"
 
@@ -262,6 +262,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     // Rows that wait must not use up the limit.
     const size_t limit =
         options_.messages_per_poll_max > 0 ? options_.messages_per_poll_max : count;
+    if (count == 0) attempts_.clear();
     found_ = count;
     found_more_ = count > limit;
     count = std::min(count, limit + waiting);
@@ -314,9 +315,8 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
           options_.on_consume ? bind(*options_.on_consume, row, Exchange()) : sql::Command();
       found.push_back({id_of(row), mark ? MissedMarks::hash_of(*mark) : 0});
     }
-    const SteadyTime now = s_.clock.steady();
     const Result<std::vector<bool>> held = co_await missed.review(
-        s_.database, options_.schema, std::move(found), now, s_.log, options_.uri);
+        s_.database, options_.schema, std::move(found), s_.clock.steady(), s_.log, options_.uri);
     if (!held) co_return held.error();
     if (!held->empty()) std::erase_if(rows_, [&](size_t row) { return (*held)[row]; });
     co_return Result<void>();
@@ -342,6 +342,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     Exchange exchange;
     exchange.message.body = std::move(row);
     exchange.delivery = in_flight_.size();
+    if (!attempts_.empty()) attempts_.resume(id_of(in_flight_.back()), exchange);
     if (stops_) exchange.sequence = "poll";  // a batch releases the rows behind a failed one
     if (options_.use_iterator) PolledRow::mark(exchange, in_flight_.back());
     exchange.properties.set("CamelBatchIndex", static_cast<int64_t>(index_++));
@@ -363,6 +364,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     missed_ = false;
     if (marks) out = co_await mark_all(*text, receipt.exchange);
     comes_again_ = !out || (!done && !marks);
+    if (comes_again_) attempts_.comes_again(id_of(current_), receipt.exchange);
     if (stops_ && failed && !marks) warn_of_stop(receipt.exchange, spared);
     // Whether rows lie behind the query's own limit is unknown, so that needs a second sign.
     if (out && is_last_ && (marks || (done && options_.on_batch_complete)))
@@ -465,6 +467,7 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
   SqlOptions options_;
   PollSchedule schedule_;
   SourceFailures failures_;
+  FirstAttempts attempts_;
   std::shared_ptr<RepeatWatch> repeats_;
   sql::Rows result_;         // of the last poll, with useIterator
   Value list_;               // the same, without it

@@ -29,6 +29,8 @@ struct StepFacts {
   bool intercepted = false;
   bool reads_shared = false;  // variables that outlive the exchange
   bool writes_shared = false;
+  // Its children get groups from memory, whose members can differ when they come again.
+  enum class Regroups : uint8_t { no, bodies, messages } regroups = Regroups::no;
   RouteGraph::Range calls = {};  // with those of its children
   Block block = {};
   std::weak_ptr<const PartPlan> parts = {};  // of a split

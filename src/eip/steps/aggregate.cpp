@@ -1,6 +1,7 @@
 // Aggregator: merges messages with the same key into a group, and runs the children once for each
 // complete group. The message itself continues after the step.
 #include "durable/group_store.hpp"
+#include "eip/batch/step_facts.hpp"
 #include "eip/holding_step.hpp"
 #include "eip/own_merge.hpp"
 #include "eip/steps/aggregate/aggregate_options.hpp"
@@ -284,6 +285,11 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
     bean_of<MemoryAggregationRepository>(
         config, "aggregationRepository", context,
         context.registry().names<durable::AggregationRepository>());
+  if (!stored && !o.merge.keeps_one)
+    Declarations::of(context).current().regroups =
+        o.merge.keeps_envelopes || (o.merge.collector && o.merge.collector->keeps_headers())
+            ? StepFacts::Regroups::messages
+            : StepFacts::Regroups::bodies;
   Diagnostics& problems = context.diagnostics();
   if (use_own_merge(o.merge, spec, config, MergeOf::parts, context) && !o.merge.strategy &&
       !config.has("aggregationStrategy"))

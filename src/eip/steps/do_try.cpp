@@ -33,7 +33,6 @@ class DoTry final : public AsyncProcessor {
     std::vector<Catch> catches;
     std::unique_ptr<Pipeline> finally;  // null: none
     bool streams = false;
-    // Only a block that ends its message can lose it. An earlier one can hold an optional call.
     std::shared_ptr<const Delivering> delivering;
   };
   explicit DoTry(Parts parts) : parts_(std::move(parts)) {}
@@ -59,8 +58,9 @@ class DoTry final : public AsyncProcessor {
 
  private:
   bool passes(const Catch& clause, const Exchange& exchange) const {
-    return parts_.delivering->ends_message && waits_out_outage(exchange) && !clause.when &&
-           !names_outage(clause.exceptions, *exchange.error) && clause.effect.drops();
+    return waits_out_outage(exchange) && !clause.when &&
+           !names_outage(clause.exceptions, *exchange.error) &&
+           clause.effect.drops_at(*parts_.delivering);
   }
 
   // The clause for the error of the exchange, which then is caught; null leaves the exchange

@@ -16,6 +16,7 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/idempotent_repository.hpp"
 #include "eip/consumer_names.hpp"
+#include "eip/steps/idempotent_consumer/message_key.hpp"
 #include "eip/steps/idempotent_consumer/running_keys.hpp"
 #include "expr/guess.hpp"
 #include "observe/counters.hpp"
@@ -39,6 +40,7 @@ class IdempotentConsumer final : public AsyncProcessor {
  public:
   struct Options {
     ExpressionPtr key;
+    KeySuffix suffix = nullptr;
     bool eager = true;
     bool leases = true;  // false: the route accepts that a crash leaves a key without its effect
     bool skip_duplicate = true;
@@ -260,6 +262,7 @@ class IdempotentConsumer final : public AsyncProcessor {
     if (key.empty())
       return Error(ErrorKind::data, "the message has no key to recognise it by",
                    "the expression of idempotentConsumer gave nothing for it");
+    if (options_.suffix) key += options_.suffix(exchange);
     if (std::optional<FormerKey> one = FormerKey::of(exchange, key))
       former.emplace_back(position, std::move(*one));
     return tenant_key(exchange, std::move(key));
@@ -434,6 +437,7 @@ Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildC
   options.key = identifying(config.expression("expression"), "the key");
   if (const OptionText* const key = spec.find("expression"))
     check_constant_key(*key, KeyUse::deduplicates, context.diagnostics());
+  if (options.key) options.suffix = suffix_for(*options.key, config.where("expression"), context);
   options.leases = !config.has("eager");
   options.eager = options.leases || config.flag("eager");
   options.skip_duplicate = config.flag("skipDuplicate");

@@ -10,6 +10,7 @@
 #include "rt/completions.hpp"
 #include "spi/attachments/recall.hpp"
 #include "spi/exception_match.hpp"
+#include "spi/outage_rule.hpp"
 #include "spi/trace/places.hpp"
 
 namespace drom {
@@ -90,8 +91,9 @@ class ToAll final : public AsyncProcessor {
 
 class Failover final : public AsyncProcessor {
  public:
-  Failover(Targets targets, const Config& config)
+  Failover(Targets targets, std::vector<HandlerEffect> effects, const Config& config)
       : targets_(std::move(targets)),
+        effects_(std::move(effects)),
         balancer_(options_of(targets_.size(), config)),
         exceptions_(config.list("exception")),
         inherits_(config.flag("inheritErrorHandler")) {}
@@ -122,6 +124,11 @@ class Failover final : public AsyncProcessor {
            });
   }
 
+  bool would_lose(size_t target, const Exchange& failed) const {
+    return waits_out_outage(failed) && !names_outage(exceptions_, *failed.error) &&
+           effects_[target].drops_at(Delivering());
+  }
+
   async<> deliver(Exchange& exchange, Scope& scope) {
     std::optional<Balancer::Attempt> attempt = balancer_.first({}, 0);
     while (true) {
@@ -130,6 +137,8 @@ class Failover final : public AsyncProcessor {
       co_await run_one(*targets_[attempt->target], copy, scope);
       if (!copy.failed() && !copy.handled) balancer_.succeeded(*attempt);
       attempt = fails_over(copy) ? balancer_.failed(*attempt) : std::nullopt;
+      for (size_t left = targets_.size(); attempt && would_lose(attempt->target, copy);)
+        attempt = --left > 0 ? balancer_.failed(*attempt) : std::nullopt;
       if (!attempt) {
         Completions::inherit(copy, std::move(exchange.completions));
         exchange = std::move(copy);
@@ -144,6 +153,7 @@ class Failover final : public AsyncProcessor {
   }
 
   Targets targets_;
+  std::vector<HandlerEffect> effects_;
   Balancer balancer_;
   std::vector<std::string> exceptions_;
   bool inherits_;
@@ -268,10 +278,13 @@ Step make_to_one(std::string_view kind, Targets targets, const Config& config,
 
 Step make_load_balance(const StepSpec& spec, const Config&, BuildContext& context) {
   Targets targets;
+  std::vector<HandlerEffect> effects;
   for (const StepSpec& child : spec.steps) {
     if (is_disabled(child, context)) continue;
     const Places::Branch shown(context, "target " + std::to_string(targets.size() + 1));
+    const size_t first_call = RouteGraph::of(context).next_call();
     targets.push_back(context.build_pipeline({child}));
+    effects.emplace_back(std::span(&child, 1), first_call, context);
   }
   const std::vector<ConfigSpec> kinds = load_balance_spec().clauses;
   const auto found = spec.clauses.size() == 1
@@ -286,7 +299,7 @@ Step make_load_balance(const StepSpec& spec, const Config&, BuildContext& contex
   const Config config = clause_config(*found, spec.clauses[0], context);
   if (found->name == "topicLoadBalancer") return Step(std::make_unique<ToAll>(std::move(targets)));
   if (found->name == "failoverLoadBalancer")
-    return Step(std::make_unique<Failover>(std::move(targets), config));
+    return Step(std::make_unique<Failover>(std::move(targets), std::move(effects), config));
   return make_to_one(found->name, std::move(targets), config, context);
 }
 

@@ -5,6 +5,7 @@
 #include "generated/header_names.hpp"
 #include "spi/attachments/event_body.hpp"
 #include "spi/call_id.hpp"
+#include "spi/deliveries.hpp"
 #include "spi/sent_type.hpp"
 #include "spi/step_ids.hpp"
 
@@ -16,14 +17,15 @@ std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const 
   const ComponentInfo* const component = context.registry().component_of(uri);
   const bool has_ids = component && !component->message_id_headers.empty();
   // A message that comes again must write the same event.
+  const RouteGraph::Route& route = RouteGraph::of(context).routes().at(id);
+  const bool repeats = has_ids || (route.keeps_messages && !reads_store(route));
   const bool step_ids =
-      StepIdUsers::reached_from(id, context) || (has_ids && receivers.written_outbox);
+      StepIdUsers::reached_from(id, context) || (repeats && receivers.written_outbox);
   if (!receivers.any && !step_ids) return nullptr;
   auto out = std::make_unique<CallOrigins>();
   out->message_ids_ = receivers.message_ids || step_ids;
   out->third_party_ = receivers.third_party;
   out->keeps_body_ = receivers.outbox;
-  const RouteGraph::Route& route = RouteGraph::of(context).routes().at(id);
   if (pipelines && !step_ids && !route.is_inline && route.calls.end == route.calls.begin + 1) {
     OnlySend& send = OnlySend::of(context, id);
     send.takes_message_ids = receivers.message_ids || receivers.third_party || receivers.outbox;

@@ -75,10 +75,25 @@ RoutePlan RouteRunner::plan(const ConsumerTraits& source, bool limit_written) {
   return plan_route(all, source, limit_written);
 }
 
-bool RouteRunner::relays_sends() const {
-  const auto& routes = RouteGraph::of(context_).routes();
-  const auto route = routes.find(id_);
-  return route != routes.end() && route->second.relays_sends;
+bool RouteRunner::continues_work() const {
+  const RouteGraph& graph = RouteGraph::of(context_);
+  const auto found = graph.routes().find(id_);
+  if (found == graph.routes().end()) return false;
+  const RouteGraph::Route& route = found->second;
+  if (route.relays_sends) return true;
+  if (!route.endpoint || !route.endpoint->traits().stored) return false;
+  std::set<const RouteGraph::Route*> seen{&route};
+  for (std::vector open{&route}; !open.empty();) {
+    const RouteGraph::Route* const called = open.back();
+    open.pop_back();
+    for (const size_t call : graph.calls_to(called->source)) {
+      const RouteGraph::Route* const caller = graph.calls()[call].caller;
+      if (!caller->endpoint || !seen.insert(caller).second) continue;
+      if (caller->keeps_messages || caller->endpoint->traits().only_clock) return true;
+      open.push_back(caller);
+    }
+  }
+  return false;
 }
 
 bool RouteRunner::stays_in_database() const {

@@ -38,7 +38,8 @@ class RouteRunner final : public RouteEntry {
   bool pipelines() const { return completions_.empty() && pipeline_->pipelines(); }
   // The steps are plain, but have a script that can need a child process.
   void set_waits_for_scripts() { waits_for_scripts_ = true; }
-  bool relays_sends() const;
+  // True if it reads what transactions, or the routes of a job, have stored.
+  bool continues_work() const;
   bool keeps_messages() const { return keeps_messages_; }
   void set_keeps_messages() { keeps_messages_ = true; }
 

@@ -91,6 +91,12 @@ class RunLimits(unittest.TestCase):
         with sqlite3.connect(self.folder / "t.db") as database:
             self.assertEqual(database.execute("SELECT count(*) FROM outbox_events WHERE sent_at IS NULL").fetchall(), [(0,)])
 
+    def test_a_limit_of_messages_waits_for_what_the_run_stores(self):
+        for store in "outbox:events", "seda:q?durable=true":
+            routes = (f"- from: {{ uri: 'timer:a?delay=0', steps: [setBody: {{ constant: 'a,b' }}, split: {{ tokenize: ',', steps: [to: '{store}'] }}] }}\n"
+                      f"- route: {{ id: drain, from: {{ uri: '{store}', steps: [delay: {{ constant: 300 }}, log: sent] }} }}\n")
+            self.assertIn("drain: 2 done", self.run_job(DATABASE + routes, "--max-messages", "1"))
+
     def test_events_behind_a_parked_one_are_work_that_is_left(self):
         fill = "- from: { uri: 'timer:a?period=1ms&delay=0', steps: [setBody: { constant: a }, to: 'outbox:events?key=k'] }\n"
         drain = "- from: { uri: 'outbox:events?failurePolicy=park&maximumAttempts=1', steps: [%s] }\n"

@@ -11,10 +11,10 @@ SOON = "maximumAttempts=2&initialDelay=20ms&maxDelay=200ms&maxPollDelay=200ms"  
 LOG = {"log": "failed: ${exception.message}"}
 BROKERS = {"kafka": "DROM_TEST_KAFKA", "rabbitmq": "DROM_TEST_RABBITMQ", "nats": "DROM_TEST_NATS"}
 SOURCES = ("outbox", "outbox", "file", "poll", "queue")
-TARGETS = ("http", "http", "webhook", "sql", "file", "outbox", "transaction", "inbox")
-HANDLERS = (None, None, None, "logs", "continues", "log channel", "retries", "stores")
+TARGETS = ("http", "http", "webhook", "sql", "file", "outbox", "transaction", "inbox", "inbox by id")
+HANDLERS = (None, None, None, "logs", "continues", "log channel", "retries", "stores", "alerts", "names a class")
 STEPS = ("direct", "seda", "seda", "workers", "durable", "split", "tolerant split", "multicast", "catch", "breaker", "fallback",
-         "aggregate", "resequence", "threads", "throttle", "filter", "guard", "stored send", "computed")
+         "aggregate", "resequence", "threads", "throttle", "filter", "guard", "stored send", "computed", "followed", "failover", "merged")
 GIVES_UP_ORDER = {"workers", "threads", "resequence", "durable", "queue", "file", "poll"}
 
 
@@ -30,6 +30,8 @@ class Shape:
     def of(cls, seed, number, brokers=()):
         dice = random.Random(f"{seed}/{number}")
         steps = tuple(dice.choice(STEPS) for _ in range(dice.choice((0, 1, 1, 2, 2, 3))))
+        if "merged" in steps:  # a later step would go on with the null of a branch, which makes that branch optional
+            steps = tuple(step for step in steps if step != "followed")
         return cls(number, dice.choice(SOURCES + brokers * 3), steps, dice.choice(TARGETS + brokers), dice.choice(HANDLERS))
 
     def simpler(self):
@@ -48,8 +50,15 @@ class Shape:
 
     @property
     def runs_once(self):
-        """The inbox goes by the body, which differs if a redelivery forms another group."""
-        return self.target == "inbox" and "aggregate" not in self.steps
+        """The body differs if a redelivery forms another group."""
+        return self.target.startswith("inbox") and "aggregate" not in self.steps
+
+    @property
+    def inbox_key(self):
+        """The id that the manual names, where the message has one."""
+        if self.target == "inbox" or self.source in ("file", "poll") or "aggregate" in self.steps:
+            return "${body}"
+        return "${header.CamelDeliveryId}" if self.source == "queue" else "${header.eventId}"
 
     def inputs(self):
         """Pairs of key and text."""
@@ -121,11 +130,11 @@ class Writer:
             "sql": [insert],
             "file": [{"to": f"file:{self.folder}/out?fileName=${{uuid}}"}],
             "transaction": [{"transacted": {"steps": [{"to": "sql:INSERT INTO notes (body) VALUES (:#${body})"}, hook]}}],
-            "inbox": [{"transacted": {"steps": [self.inbox([insert])]}}],
-        }[kind]
+            "inbox": [{"transacted": {"steps": [self.inbox([insert], self.shape.inbox_key)]}}],
+        }[kind.removesuffix(" by id")]
 
-    def inbox(self, steps):
-        return {"idempotentConsumer": {"name": self.fresh(), "simple": "${body}", "idempotentRepository": "inbox", "steps": steps}}
+    def inbox(self, steps, key="${body}"):
+        return {"idempotentConsumer": {"name": self.fresh(), "simple": key, "idempotentRepository": "inbox", "steps": steps}}
 
     def around(self, step, steps):
         if step in ("direct", "seda"):
@@ -142,6 +151,8 @@ class Writer:
             return [{"transacted": {"steps": [{"to": "sql:INSERT INTO notes (body) VALUES (:#${body})"}, *self.around("seda", steps)]}}]
         if step == "throttle":
             return [{"throttle": {"constant": 50, "timePeriodMillis": 100}}, *steps]
+        if step == "followed":
+            return [*steps, {"to": f"{self.url}/other?httpMethod=GET"}]
         if step == "guard":
             return [self.inbox(steps)]
         opens_soon = {"minimumNumberOfCalls": 2, "slidingWindowSize": 2, "waitDurationInOpenState": "500ms"}
@@ -153,6 +164,8 @@ class Writer:
             "tolerant split": {"split": {"tokenize": ",", "maxFailedRecords": 10, "steps": steps}},
             "multicast": {"multicast": {"steps": [{"to": "log:copy?level=OFF"}, {"pipeline": {"steps": steps}}]}},
             "catch": {"doTry": {"steps": steps, "doCatch": [{"exception": ["java.lang.Exception"], "steps": [LOG]}]}},
+            "failover": {"loadBalance": {"failoverLoadBalancer": {}, "steps": [{"pipeline": {"steps": steps}}, {"to": "log:failed"}]}},
+            "merged": {"multicast": {"aggregationStrategy": "MergeByName", "steps": [{"pipeline": {"id": self.fresh(), "steps": steps}}]}},
             "breaker": {"circuitBreaker": breaker},
             "fallback": {"circuitBreaker": breaker | {"onFallback": {"steps": [LOG]}}},
             "aggregate": {"aggregate": group | {"steps": steps}},
@@ -167,6 +180,8 @@ class Writer:
         return {
             None: [],
             "logs": [{"onException": every | {"handled": yes, "steps": [LOG]}}],
+            "alerts": [{"onException": every | {"handled": yes, "steps": [{"to": "sql:INSERT INTO notes (body) VALUES (:#${routeId})"}]}}],
+            "names a class": [{"onException": {"exception": ["HttpOperationFailedException", "java.sql.SQLException"], "handled": yes}}],
             "continues": [{"onException": every | {"continued": yes}}],
             "retries": [{"onException": every | again | {"handled": yes, "steps": [{"to": "log:failed"}]}}],
             "log channel": [{"errorHandler": {"deadLetterChannel": {"deadLetterUri": "log:dead"}}}],

@@ -1,0 +1,60 @@
+"""A route that stores a message and then fails stores it again. An inbox behind the store takes it once. Argument: the program `drom`."""
+import subprocess
+import sys
+import unittest
+
+from durable_nodes import Cluster, Node
+from http_mock import HttpMock
+from rig import until
+
+PROGRAM = sys.argv.pop(1)
+POLL = "sql:SELECT id FROM jobs WHERE done = 0?onConsume=UPDATE jobs SET done = 1 WHERE id = :#id&initialDelay=0&delay=20"
+ROUTES = """
+- beans: [ { name: inbox, type: drom.sqlIdempotentRepository } ]
+- from: { uri: "%s", steps: [ setBody: { constant: same }, to: "%s", to: "%s", to: "%s?resilience=none" ] }
+- from:
+    uri: "%s"
+    steps: [ transacted: {}, idempotentConsumer: { header: %s, idempotentRepository: inbox, steps: [ to: "sql:INSERT INTO got VALUES (1)" ] } ]
+"""
+GROUP = """
+- beans: [ { name: inbox, type: drom.sqlIdempotentRepository } ]
+- from:
+    uri: outbox:events
+    steps:
+      - aggregate: { correlationExpression: { constant: a }, aggregationStrategy: %s, completionTimeout: 1s, steps: [ %s ] }
+"""
+
+
+class RepeatedWrites(unittest.TestCase):
+    def takes_once(self, source, store, header):
+        calls = []
+        receiver = self.enterContext(HttpMock(lambda _request: calls.append(1) or (503 if len(calls) < 5 else 200)))
+        cluster = self.enterContext(Cluster(PROGRAM, "sqlite", ROUTES % (source, store, store, receiver.url, store, header)))
+        cluster.sql("CREATE TABLE got (n)")
+        cluster.sql("CREATE TABLE jobs (id, done)")
+        Node(cluster).until_match("running: ")
+        is_poll = source == POLL
+        cluster.sql("INSERT INTO " + ("jobs VALUES (1, 0), (2, 0)" if is_poll else "outbox_first (payload) VALUES ('a'), ('a')"))
+        until(lambda: len(calls) >= 6, "the end of the outage")
+        until(lambda: not cluster.count("outbox_second WHERE status <> 'sent'" if is_poll else "drom_timer"), "all deliveries")
+        self.assertEqual(cluster.count("got"), 4)
+
+    def test_a_polled_row_into_an_outbox(self):
+        self.takes_once(POLL, "outbox:second", "eventId")
+
+    def test_an_event_into_a_durable_queue(self):
+        self.takes_once("outbox:first?initialDelay=20ms", "seda:q?durable=true", "CamelDeliveryId")
+
+    def test_the_id_of_a_group_in_memory_is_refused(self):
+        inbox = "idempotentConsumer: { %s, idempotentRepository: inbox, steps: [ log: a ] }"
+        by_id, by_body = inbox % "header: eventId", inbox % "simple: '${body}'"
+        split = "split: { simple: '${body}', steps: [ %s ] }"
+        for strategy, step, is_refused in (("GroupedBody", by_id, True), ("GroupedBody", split % by_id, False), ("UseLatest", by_id, False),
+                                           ("GroupedBody", split % by_body, False), ("GroupedBody, keepEnvelope: false", split % by_id, True)):
+            with self.subTest(strategy, step=step), Cluster(PROGRAM, "sqlite", GROUP % (strategy, step)) as cluster:
+                ran = subprocess.run([PROGRAM, "validate", cluster.folder / "routes.yaml"], capture_output=True, text=True, check=False)
+                self.assertEqual((ran.returncode, "another group under this id" in ran.stderr), (78 if is_refused else 0, is_refused), ran.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
