@@ -109,7 +109,7 @@ bool Gathering::survives(size_t index, Exchange& failed) {
     return false;
   // The later pieces would overtake it, and come again with the whole message.
   if (rules_.pieces && waits_out_outage(failed) && !failed.error->destination &&
-      failed.error->kind == ErrorKind::not_connected)
+      (failed.error->kind == ErrorKind::not_connected || !failed.key.empty()))
     return false;
   if (!rules_.counts_failures()) return true;
   if (failed_ == rules_.failures_max) return false;

@@ -217,6 +217,7 @@ void HoldingStep::ended(const Parcel& parcel, const Exchange& result) {
   const char* const loss = held ? " and is lost, except for the messages that a source keeps: "
                                 : " and is lost, as no source keeps it: ";
   const bool returns = parcel.claim.hold->returnable();
+  if (!returns) ++background_.failed_copies;
   log_about(result, shard_.log)
       ->write(returns ? LogLevel::warn : LogLevel::error, facts_.route,
               "a group of " + std::to_string(parcel.messages) + " failed at " +

@@ -154,7 +154,10 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
                        .component = source ? context_.registry().component_of(out.uri) : nullptr,
                        .is_inline = out.inline_consumer != nullptr,
                        .only_rewrites = Deliveries::only_rewrite(spec.steps, context_.registry()),
-                       .only_shows = only_show(spec.steps, context_.registry())});
+                       .only_shows = only_show(spec.steps, context_.registry()),
+                       .only_sends = only_send(spec.steps, context_.registry())});
+  if (node.is_inline || (node.component && node.component->in_process != InProcess::no))
+    node.sends_body = can_keep_body(spec.steps, context_);
   if (source && !out.inline_consumer) {
     Result<std::unique_ptr<Consumer>> consumer = source->make_consumer();
     if (consumer) {

@@ -90,7 +90,8 @@ std::string RunEnd::summary(const RunProgress& progress, SteadyTime now) const {
     if (!route.source_error.empty()) out += ", cannot read its source: " + route.source_error;
   }
   if (progress.failed_copies > 0)
-    out += "; " + std::to_string(progress.failed_copies) + " copies of messages have failed";
+    out += "; " + std::to_string(progress.failed_copies) +
+           " more have failed in copies, groups or handled calls";
   return left_.empty() ? out : out + "; work is left: " + left_;
 }
 

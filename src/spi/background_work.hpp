@@ -17,7 +17,7 @@ struct BackgroundWork {
 
   TaskGroup tasks;
   size_t exchanges = 0;        // queued or running in the tasks; reported when they are abandoned
-  uint64_t failed_copies = 0;  // of messages, as by wireTap: no source learns of these failures
+  uint64_t failed_copies = 0;  // as of wireTap or in a group: no source learns of these failures
 };
 
 }  // namespace drom

@@ -4,7 +4,7 @@
 
 #include "generated/header_names.hpp"
 #include "model/attachment.hpp"
-#include "model/first_attempt.hpp"
+#include "model/polled_row.hpp"
 #include "spi/arrival.hpp"
 #include "spi/call_place.hpp"
 #include "spi/load/call_sites.hpp"
@@ -73,7 +73,7 @@ Origin origin_in(const Headers& headers) {
 
 // A program can give each of its starts the same instance name, and serials begin at 1 again.
 std::string unique_id(const Exchange& exchange, const EvalEnv& env) {
-  const FirstAttempt first = FirstAttempt::of(exchange);
+  const PolledRow::Attempt first = PolledRow::first_attempt(exchange);
   std::string out = std::string(env.instance()) + "-" + std::to_string(first.serial);
   if (env.instance().starts_with("drom-")) return out;
   return out + "-" + std::to_string(first.created.time_since_epoch().count());

@@ -204,7 +204,7 @@ void Deliveries::finish(BuildContext& context) {
       context.diagnostics().warning(
           "E0511", written.where,
           "this URL has a query, so the method is GET: the body of a stored message "
-          "is not sent, and the message still counts as done",
+          "is not sent",
           "write httpMethod=POST to send the body, or httpMethod=GET for a look-up");
   }
 }

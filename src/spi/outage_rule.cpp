@@ -4,9 +4,9 @@
 #include <ranges>
 
 #include "base/refusal.hpp"
-#include "base/text.hpp"
 #include "machines/verdict.hpp"
 #include "spi/attachments/caller.hpp"
+#include "spi/background_work.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/load/option_reads.hpp"
 #include "spi/step_support.hpp"
@@ -41,8 +41,9 @@ bool sends_body(std::span<const StepSpec> steps, bool& has_body, BuildContext& c
            !reads.properties.within({"CamelExceptionCaught"});
   };
   for (const StepSpec& step : steps) {
+    if (!only_send({&step, 1}, context.registry())) return true;
     const OptionText* const value = step.find("expression");
-    if (value && is_among(step.name, {"setBody", "transform"}))
+    if (value && !traits_of(step, context.registry()).keeps_body)
       has_body = carries(option_reads(*value, context));
     if (const OptionText* const uri = step.find("uri")) {
       const std::string text = resolved_text(*uri, context);
@@ -97,29 +98,56 @@ bool only_show(std::span<const StepSpec> steps, const Registry& registry) {
   });
 }
 
+bool only_send(std::span<const StepSpec> steps, const Registry& registry) {
+  return are_idle(steps, registry, [](const StepSpec&) { return true; });
+}
+
+bool can_keep_body(std::span<const StepSpec> steps, BuildContext& context) {
+  bool has_body = true;
+  return sends_body(steps, has_body, context);
+}
+
 HandlerEffect::HandlerEffect(std::span<const StepSpec> steps, size_t first_call,
                              BuildContext& context)
     : graph_(&RouteGraph::of(context)),
+      unseen_failures_(&BackgroundWork::of(context).failed_copies),
       calls_{first_call, graph_->next_call()},
-      decides_(!are_idle(steps, context.registry(), [](const StepSpec&) { return true; })),
+      decides_(!only_send(steps, context.registry())),
       stops_(!steps.empty() && traits_of(steps.back(), context.registry()).ends_message),
-      only_shows_(sets_nothing(steps, context.registry()) && only_show(steps, context.registry())) {
-  bool has_body = true;
-  sends_body_ = steps.empty() || sends_body(steps, has_body, context);
-}
+      only_shows_(sets_nothing(steps, context.registry()) && only_show(steps, context.registry())),
+      sends_body_(steps.empty() || can_keep_body(steps, context)) {}
 
 bool HandlerEffect::drops() const {
   if (decides_ || !sends_body_) return !decides_;
-  for (size_t i = calls_.begin; i < calls_.end; ++i) {
-    const RouteGraph::Call& call = graph_->calls()[i];
-    if (!call.producer) return false;
-    const SendTraits traits = call.producer->traits();
-    if (traits.only_shows || traits.only_rewrites || call.producer->only_reads()) continue;
-    const auto routes = graph_->consumers(call.source);
-    if (routes.empty() || !std::ranges::all_of(routes, &RouteGraph::Route::only_shows))
-      return false;
+  std::set<const RouteGraph::Route*> seen;
+  for (std::vector open{calls_}; !open.empty();) {
+    const RouteGraph::Range calls = open.back();
+    open.pop_back();
+    for (size_t i = calls.begin; i < calls.end; ++i) {
+      const RouteGraph::Call& call = graph_->calls()[i];
+      if (!call.producer) return false;
+      const SendTraits traits = call.producer->traits();
+      if (traits.only_shows || traits.only_rewrites || call.producer->only_reads()) continue;
+      const auto routes = graph_->consumers(call.source);
+      if (routes.empty()) return false;
+      for (const RouteGraph::Route* const route : routes) {
+        if (route->only_shows || !route->sends_body) continue;
+        if (!route->only_sends || !route->is_inline) return false;
+        if (seen.insert(route).second) open.push_back({route->body, route->calls.end});
+      }
+    }
   }
   return true;
+}
+
+bool HandlerEffect::lets_pass(const Exchange& exchange) const {
+  if (!exchange.redeliverable) note_dropped(exchange);
+  return waits_out_outage(exchange);
+}
+
+void HandlerEffect::note_dropped(const Exchange& exchange) const {
+  if (unseen_failures_ && may_be_outage(*exchange.error) && !has_caller(exchange))
+    ++*unseen_failures_;
 }
 
 }  // namespace drom

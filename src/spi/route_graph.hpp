@@ -53,7 +53,9 @@ class RouteGraph {
     std::string source = {}, uri = {};         // of the endpoint
     bool is_inline = false;                    // it runs inside its caller, without a queue
     bool only_rewrites = false;                // no step has an effect outside the exchange
-    bool only_shows = false;      // the same but for sends to a log, and no step ends the message
+    bool only_shows = false;  // the same but for sends to a log, and no step ends the message
+    bool only_sends = false;  // the same but for any sends
+    bool sends_body = true;   // false only for a route inside the process that passes no body on
     bool keeps_messages = false;  // its source has each message until the route acknowledges it
     bool computes_targets = false;
     bool relays_sends = false;  // it makes the sends that transactions have stored

@@ -45,6 +45,31 @@ class RepeatedWrites(unittest.TestCase):
     def test_an_event_into_a_durable_queue(self):
         self.takes_once("outbox:first?initialDelay=20ms", "seda:q?durable=true", "CamelDeliveryId")
 
+    def after_two_failures(self, routes):
+        """Of the second call of one polled row."""
+        calls = []
+        receiver = self.enterContext(HttpMock(lambda request: calls.append(request.path) or (503 if calls.count("/b") in (1, 2) and request.path == "/b" else 200)))
+        cluster = self.enterContext(Cluster(PROGRAM, "sqlite", routes.replace("POLL", POLL).replace("URL", receiver.url.rstrip("/"))))
+        cluster.sql("CREATE TABLE got (n)")
+        cluster.sql("CREATE TABLE jobs AS SELECT 1 AS id, 0 AS done")
+        Node(cluster)
+        until(lambda: cluster.count("jobs WHERE done = 1"), "the mark")
+        return cluster.count("got"), calls.count("/b")
+
+    def test_an_inbox_around_a_transaction_keeps_its_key_when_a_later_step_fails(self):
+        self.assertEqual(self.after_two_failures("""
+- beans: [ { name: inbox, type: drom.sqlIdempotentRepository } ]
+- from:
+    uri: "POLL"
+    steps:
+      - idempotentConsumer: { simple: "${body[id]}", idempotentRepository: inbox, steps: [ transacted: { steps: [ to: "sql:INSERT INTO got VALUES (1)" ] } ] }
+      - to: URL/b?resilience=none"""), (1, 3))
+
+    def test_a_handler_does_not_store_an_answer_in_place_of_the_message(self):
+        self.assertEqual(self.after_two_failures("""
+- onException: { exception: [ java.lang.Exception ], handled: { constant: "true" }, steps: [ to: "sql:INSERT INTO got VALUES (:#${body})" ] }
+- from: { uri: "POLL", steps: [ to: "URL/a", to: "URL/b?resilience=none" ] }"""), (0, 3))
+
     def test_the_id_of_a_group_in_memory_is_refused(self):
         inbox = "idempotentConsumer: { %s, idempotentRepository: inbox, steps: [ log: a ] }"
         by_id, by_body = inbox % "header: eventId", inbox % "simple: '${body}'"

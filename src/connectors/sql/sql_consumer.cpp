@@ -9,13 +9,12 @@
 
 #include "config/guesses.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
+#include "connectors/sql/sql_first_attempts.hpp"
 #include "connectors/sql/sql_guesses.hpp"
 #include "connectors/sql/sql_large_poll.hpp"
 #include "connectors/sql/sql_later.hpp"
 #include "connectors/sql/sql_marks.hpp"
 #include "connectors/sql/sql_repeats.hpp"
-#include "model/first_attempt.hpp"
-#include "model/polled_row.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/source_failures.hpp"
 #include "sql/dialect/syntax.hpp"
@@ -342,9 +341,9 @@ class SqlConsumer final : public Consumer, public Redelivering, public KnowsDueW
     Exchange exchange;
     exchange.message.body = std::move(row);
     exchange.delivery = in_flight_.size();
-    if (!attempts_.empty()) attempts_.resume(id_of(in_flight_.back()), exchange);
+    const auto first = attempts_.empty() ? std::nullopt : attempts_.take(id_of(in_flight_.back()));
     if (stops_) exchange.sequence = "poll";  // a batch releases the rows behind a failed one
-    if (options_.use_iterator) PolledRow::mark(exchange, in_flight_.back());
+    if (options_.use_iterator) PolledRow::mark(exchange, in_flight_.back(), first);
     exchange.properties.set("CamelBatchIndex", static_cast<int64_t>(index_++));
     exchange.properties.set("CamelBatchSize", static_cast<int64_t>(total_));
     exchange.properties.set("CamelBatchComplete", rows_.empty());

@@ -233,8 +233,8 @@ class CircuitBreaker final : public AsyncProcessor {
   }
 
   bool fallback_would_lose(const Exchange& exchange) const {
-    return parts_.fallback && waits_out_outage(exchange) &&
-           parts_.fallback_effect.drops_at(*parts_.delivering);
+    return parts_.fallback && parts_.fallback_effect.drops_at(*parts_.delivering) &&
+           parts_.fallback_effect.lets_pass(exchange);
   }
 
   // Camel drops these errors. The message would count as done without its effect, so it keeps the

@@ -58,9 +58,8 @@ class DoTry final : public AsyncProcessor {
 
  private:
   bool passes(const Catch& clause, const Exchange& exchange) const {
-    return waits_out_outage(exchange) && !clause.when &&
-           !names_outage(clause.exceptions, *exchange.error) &&
-           clause.effect.drops_at(*parts_.delivering);
+    return !clause.when && !names_outage(clause.exceptions, *exchange.error) &&
+           clause.effect.drops_at(*parts_.delivering) && clause.effect.lets_pass(exchange);
   }
 
   // The clause for the error of the exchange, which then is caught; null leaves the exchange

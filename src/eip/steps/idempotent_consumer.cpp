@@ -419,8 +419,8 @@ ConfigSpec idempotent_consumer_spec() {
       option(
           "completionEager", OptionType::boolean,
           "Keeps the key at the end of the block; false waits for the end of the message, so that "
-          "a later step that fails removes the key as well. Inside `transacted` the commit "
-          "decides.",
+          "a later step that fails removes the key as well. Inside `transacted`, or around one, "
+          "the commit decides.",
           "false"),
   };
   spec.inline_expression = "expression";
@@ -442,7 +442,9 @@ Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildC
   options.eager = options.leases || config.flag("eager");
   options.skip_duplicate = config.flag("skipDuplicate");
   options.remove_on_failure = config.flag("removeOnFailure");
-  options.completion_eager = config.flag("completionEager");
+  options.completion_eager = config.given("completionEager")
+                                 ? config.flag("completionEager")
+                                 : ends_with_commit(spec, context.registry());
   options.streams = has_streaming_split(spec, context.registry());
 
   const std::string_view name = bean_name(config.text("idempotentRepository"));

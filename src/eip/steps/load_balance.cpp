@@ -125,8 +125,8 @@ class Failover final : public AsyncProcessor {
   }
 
   bool would_lose(size_t target, const Exchange& failed) const {
-    return waits_out_outage(failed) && !names_outage(exceptions_, *failed.error) &&
-           effects_[target].drops_at(Delivering());
+    return !names_outage(exceptions_, *failed.error) && effects_[target].drops_at(Delivering()) &&
+           effects_[target].lets_pass(failed);
   }
 
   async<> deliver(Exchange& exchange, Scope& scope) {

@@ -134,6 +134,13 @@ class Resequence final : public HoldingStep {
   Resequencer<Position, Parcel> machine_;
 };
 
+OptionSpec duplicates_option() {
+  return {.name = "allowDuplicates",
+          .type = OptionType::boolean,
+          .doc = "Keeps all messages of one position; otherwise only the first.",
+          .fallback = "true"};
+}
+
 ConfigSpec batch_spec() {
   ConfigSpec spec;
   spec.name = "batchConfig";
@@ -151,10 +158,7 @@ ConfigSpec batch_spec() {
                    .fallback = "1s",
                    .minimum = 0,
                    .maximum = kHoldMsMax},
-                  {.name = "allowDuplicates",
-                   .type = OptionType::boolean,
-                   .doc = "Keeps all messages of one position; otherwise only the first.",
-                   .fallback = "true"},
+                  duplicates_option(),
                   {.name = "reverse",
                    .type = OptionType::boolean,
                    .doc = "Sorts in descending order.",
@@ -184,6 +188,7 @@ ConfigSpec stream_spec() {
        .fallback = "1s",
        .minimum = 0,
        .maximum = kHoldMsMax},
+      duplicates_option(),
       {.name = "rejectOld",
        .type = OptionType::boolean,
        .doc = "Fails a message that arrives after a later one has left.",
@@ -240,7 +245,7 @@ Step make_resequence(const StepSpec& spec, const Config& config, BuildContext& c
       .rules = {.stream = stream,
                 .size = static_cast<size_t>(mode.integer(stream ? "capacity" : "batchSize")),
                 .timeout = mode.duration(stream ? "timeout" : "batchTimeout"),
-                .duplicates = !stream && mode.flag("allowDuplicates"),
+                .duplicates = mode.flag("allowDuplicates"),
                 .reject_old = stream && mode.flag("rejectOld")},
       .position = config.expression("expression"),
       .reverse = !stream && mode.flag("reverse"),

@@ -218,8 +218,13 @@ bool RoutePolicy::passes(const Exchange& exchange, const Clause* clause, const S
   const bool continued = clause && holds(clause->continued, exchange, scope);
   const bool buried = dead_letter && !continued && (!clause || !clause->steps);
   if (!buried && !continued && !(clause && holds(clause->handled, exchange, scope))) return false;
-  if (buried) return exchange.relayed || dead_letter->effect.drops();
-  return clause->effect.drops() || (exchange.relayed && !clause->effect.stops());
+  // After a call, the body is its answer, and no longer the message.
+  const auto keeps_answer = [&](const auto& handler) {
+    return exchange.message.answer && !handler.use_original_message && !handler.use_original_body;
+  };
+  if (buried) return exchange.relayed || keeps_answer(*dead_letter) || dead_letter->effect.drops();
+  return clause->effect.drops() ||
+         ((exchange.relayed || keeps_answer(*clause)) && !clause->effect.stops());
 }
 
 bool RoutePolicy::stores(const Error& error) const {
@@ -337,6 +342,9 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
   const bool continued = clause && holds(clause->continued, exchange, scope);
   // A clause with steps takes precedence over the dead letter channel, as in Camel.
   const bool buried = dead_letter && !outage && !continued && (!clause || !clause->steps);
+  if ((handled || continued) && !buried && !exchange.redeliverable && !clause->on_when &&
+      !names_outage(clause->exceptions, *exchange.error) && clause->effect.drops())
+    clause->effect.note_dropped(exchange);
   // "Not found" is a valid reply to the caller, not a fault of the route.
   const bool answered =
       is_not_found(*exchange.error) && exchange.pattern == ExchangePattern::in_out;

@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 from rig import TIMEOUT_S, until
-from service import data_folder
+from service import data_folder, free_port
 
 PROGRAM = ""
 DATABASE = "- beans: [{ name: db, type: drom.sqlite, properties: { file: t.db } }]\n"
@@ -68,6 +68,15 @@ class RunLimits(unittest.TestCase):
         for step, code in (("wireTap: 'direct:fails'", 1), ("onCompletion: { steps: [to: 'direct:fails'] }", 1), (caught, 0)):
             with self.subTest(step):
                 self.run_job(f"{fails}- from: {{ uri: 'timer:a?delay=0', steps: [log: a, {step}] }}\n", "--max-messages=1", code=code)
+
+    def test_an_outage_that_a_handler_only_logs_is_a_failure_and_so_is_a_lost_group(self):
+        call, every = f"to: 'http://127.0.0.1:{free_port()}?resilience=none'", "exception: [%s], steps: [log: failed]"
+        job = "- from: { uri: 'timer:a?delay=0', steps: [%s] }\n"
+        for name, code in ("java.lang.Exception", 1), ("retryable", 0):
+            self.run_job(f"- onException: {{ handled: {{ constant: 'true' }}, {every % name} }}\n" + job % call, "--max-messages=1", code=code)
+            self.run_job(job % f"doTry: {{ steps: [{call}], doCatch: [{{ {every % name} }}] }}", "--max-messages=1", code=code)
+        group = "aggregate: { correlationExpression: { constant: a }, aggregationStrategy: GroupedBody, completionSize: 2, steps: [log: a] }"
+        self.assertIn("is lost", self.run_job(job % group, "--max-messages=1", code=1))
 
     def test_a_row_that_cannot_be_marked_is_not_done(self):
         poll = "- from: { uri: 'sql:SELECT 1 AS id?initialDelay=0&onConsume=DELETE FROM absent', steps: [log: row] }\n"

@@ -8,5 +8,5 @@
 - from:
     uri: aws2-s3:reports?{{aws}}{{s3}}&initialDelay=0&delay=20
     steps:
-      - doTry: { steps: [to: "aws2-sqs:jobs?{{aws}}{{closed}}"], doCatch: [{ exception: [java.lang.Exception], steps: [log: failed] }] }
-      - doTry: { steps: [to: "aws2-sns:news?{{aws}}{{closed}}"], doCatch: [{ exception: [java.lang.Exception], steps: [log: failed] }] }
+      - doTry: { steps: [to: "aws2-sqs:jobs?{{aws}}{{closed}}"], doCatch: [{ exception: [retryable], steps: [log: failed] }] }
+      - doTry: { steps: [to: "aws2-sns:news?{{aws}}{{closed}}"], doCatch: [{ exception: [retryable], steps: [log: failed] }] }

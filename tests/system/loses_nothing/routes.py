@@ -9,10 +9,11 @@ import random
 KEYS, INPUTS_PER_KEY = 2, 3
 SOON = "maximumAttempts=2&initialDelay=20ms&maxDelay=200ms&maxPollDelay=200ms"  # so that an outage outlasts every retry
 LOG = {"log": "failed: ${exception.message}"}
+NOTE = {"to": "sql:INSERT INTO notes (body) VALUES (:#${body})"}
 BROKERS = {"kafka": "DROM_TEST_KAFKA", "rabbitmq": "DROM_TEST_RABBITMQ", "nats": "DROM_TEST_NATS"}
 SOURCES = ("outbox", "outbox", "file", "poll", "queue")
 TARGETS = ("http", "http", "webhook", "sql", "file", "outbox", "transaction", "inbox", "inbox by id")
-HANDLERS = (None, None, None, "logs", "continues", "log channel", "retries", "stores", "alerts", "names a class")
+HANDLERS = (None, None, None, "logs", "continues", "log channel", "retries", "stores", "alerts", "calls an alert", "names a class")
 STEPS = ("direct", "seda", "seda", "workers", "durable", "split", "tolerant split", "multicast", "catch", "breaker", "fallback",
          "aggregate", "resequence", "threads", "throttle", "filter", "guard", "stored send", "computed", "followed", "failover", "merged")
 GIVES_UP_ORDER = {"workers", "threads", "resequence", "durable", "queue", "file", "poll"}
@@ -129,7 +130,7 @@ class Writer:
             "webhook": [hook],
             "sql": [insert],
             "file": [{"to": f"file:{self.folder}/out?fileName=${{uuid}}"}],
-            "transaction": [{"transacted": {"steps": [{"to": "sql:INSERT INTO notes (body) VALUES (:#${body})"}, hook]}}],
+            "transaction": [{"transacted": {"steps": [NOTE, hook]}}],
             "inbox": [{"transacted": {"steps": [self.inbox([insert], self.shape.inbox_key)]}}],
         }[kind.removesuffix(" by id")]
 
@@ -148,7 +149,7 @@ class Writer:
             self.route(f"direct:{name}", steps)
             return [{"setHeader": {"name": "next", "constant": name}}, {"toD": "direct:${header.next}"}]
         if step == "stored send":
-            return [{"transacted": {"steps": [{"to": "sql:INSERT INTO notes (body) VALUES (:#${body})"}, *self.around("seda", steps)]}}]
+            return [{"transacted": {"steps": [NOTE, *self.around("seda", steps)]}}]
         if step == "throttle":
             return [{"throttle": {"constant": 50, "timePeriodMillis": 100}}, *steps]
         if step == "followed":
@@ -181,6 +182,8 @@ class Writer:
             None: [],
             "logs": [{"onException": every | {"handled": yes, "steps": [LOG]}}],
             "alerts": [{"onException": every | {"handled": yes, "steps": [{"to": "sql:INSERT INTO notes (body) VALUES (:#${routeId})"}]}}],
+            "calls an alert": [{"onException": every | {"handled": yes, "steps": [{"to": f"direct:{self.shape.name}_alert"}]}},
+                               {"from": {"uri": f"direct:{self.shape.name}_alert", "steps": [{"setBody": {"constant": "failed"}}, NOTE]}}],
             "names a class": [{"onException": {"exception": ["HttpOperationFailedException", "java.sql.SQLException"], "handled": yes}}],
             "continues": [{"onException": every | {"continued": yes}}],
             "retries": [{"onException": every | again | {"handled": yes, "steps": [{"to": "log:failed"}]}}],

@@ -6,6 +6,7 @@
 #include "generated/header_names.hpp"
 #include "spi/call_id.hpp"
 #include "spi/step_ids.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom {
 
@@ -37,6 +38,12 @@ KeySuffix suffix_for(const Expression& key, const Location& where, BuildContext&
   if (!can_be_part) return nullptr;
   StepIdUsers::add(context);
   return out;
+}
+
+bool ends_with_commit(const StepSpec& inbox, const Registry& registry) {
+  for (const StepSpec& step : inbox.steps | std::views::reverse)
+    if (const StepTraits traits = traits_of(step, registry); !traits.pure) return traits.opens_unit;
+  return false;
 }
 
 }  // namespace drom
