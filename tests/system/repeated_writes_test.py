@@ -70,6 +70,16 @@ class RepeatedWrites(unittest.TestCase):
 - onException: { exception: [ java.lang.Exception ], handled: { constant: "true" }, steps: [ to: "sql:INSERT INTO got VALUES (:#${body})" ] }
 - from: { uri: "POLL", steps: [ to: "URL/a", to: "URL/b?resilience=none" ] }"""), (0, 3))
 
+    def test_the_members_of_a_group_keep_their_order_when_one_call_fails(self):
+        calls = []
+        receiver = self.enterContext(HttpMock(lambda request: calls.append(request.body.decode()) or (503 if len(calls) == 1 else 200)))
+        split = f"split: {{ simple: '${{body}}', steps: [ to: '{receiver.url}?resilience=none' ] }}"
+        cluster = self.enterContext(Cluster(PROGRAM, "sqlite", GROUP % ("GroupedBody", split)))
+        Node(cluster).until_match("running: ")
+        cluster.sql("INSERT INTO outbox_events (key, payload) VALUES ('k', '1'), ('k', '2'), ('k', '3')")
+        until(lambda: not cluster.count("outbox_events WHERE status <> 'sent'"), "the marks")
+        self.assertEqual(list(dict.fromkeys(calls[1:])), ["1", "2", "3"])
+
     def test_the_id_of_a_group_in_memory_is_refused(self):
         inbox = "idempotentConsumer: { %s, idempotentRepository: inbox, steps: [ log: a ] }"
         by_id, by_body = inbox % "header: eventId", inbox % "simple: '${body}'"

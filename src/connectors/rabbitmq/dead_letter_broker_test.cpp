@@ -131,5 +131,24 @@ TEST_F(RabbitDeadLetterTest, TheirQueueMayHaveArgumentsOfItsOwn) {
   peer->remove(dead);
 }
 
+TEST_F(RabbitDeadLetterTest, ANewQuorumQueueWithoutThemKeepsAMessageThroughManyRestarts) {
+  for (int restart = 0; restart < 23; ++restart) {
+    const auto from = simple_consumer({{"arg.queue.x-queue-type", "quorum"}});
+    if (restart == 0) peer->publish("", queue_, "kept");
+    EXPECT_EQ(body_of(polled(*from, 1).at(0)), "kept");
+    close(*from);
+  }
+}
+
+TEST_F(RabbitDeadLetterTest, AQuorumQueueThatExistsKeepsItsArguments) {
+  Headers arguments;
+  arguments.set("x-queue-type", Value("quorum"));
+  peer->queue(queue_, arguments);
+  peer->publish("", queue_, "old");
+  const auto from = simple_consumer({{"arg.queue.x-queue-type", "quorum"}});
+  EXPECT_EQ(body_of(polled(*from, 1).at(0)), "old");
+  close(*from);
+}
+
 }  // namespace
 }  // namespace drom::testing

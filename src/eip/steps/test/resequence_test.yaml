@@ -38,6 +38,13 @@ tests:
       - send: { to: direct:batch, body: a, headers: { k: 1 } }
       - advance: 2s
     expect: { mocks: { out: { bodies: [a, b, c] } } }
+  - name: a stream keeps both messages of one number
+    do:
+      - send: { to: direct:stream, body: a, headers: { k: 1 } }
+      - send: { to: direct:stream, body: b, headers: { k: 1 } }
+      - send: { to: direct:stream, body: c, headers: { k: 2 } }
+      - advance: 11s
+    expect: { mocks: { out: { bodies: [a, b, c] } } }
   - name: a message without a position fails
     do:
       - send: { to: direct:batch, body: x }
