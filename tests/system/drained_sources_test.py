@@ -90,7 +90,12 @@ class Jobs(unittest.TestCase):
         self.waits_for(uri + "&durableName=drain", uri, port)
 
     def test_a_message_of_a_durable_queue_that_waits_for_its_retry(self):
-        self.begin()
+        for kind in "sqlite", "postgres", "mysql", "sqlserver":
+            with self.subTest(kind):
+                self.begin(kind)
+                self.names_a_retry()
+
+    def names_a_retry(self):
         self.fill("seda:q?durable=true")
         drain = self.beans + "- from: { uri: 'seda:q?durable=true&recoveryInterval=1h', steps: [ %s ] }\n"
         self.job(drain % "throwException: { message: no }", "--max-messages=1", code=1)

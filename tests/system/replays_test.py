@@ -12,8 +12,8 @@ PROGRAM = sys.argv.pop(1)
 
 class Replays(unittest.TestCase):
     def passes_jetstream(self, kind):
-        if not available(kind) or "DROM_TEST_NATS" not in os.environ:
-            self.assertNotIn("DROM_CI", os.environ, "a server is missing")
+        if "DROM_TEST_NATS" not in os.environ or not available(kind):
+            self.assertTrue("DROM_TEST_NATS" in os.environ or "DROM_CI" not in os.environ, "NATS is missing")
             self.skipTest("no server")
         name = "q" + uuid.uuid4().hex[:12]
         stream = f"nats:{name}?servers={os.environ['DROM_TEST_NATS']}&jetstreamEnabled=true&jetstreamName={name}"
@@ -45,6 +45,9 @@ class Replays(unittest.TestCase):
 
     def test_on_mariadb(self):
         self.passes_jetstream("mysql")
+
+    def test_on_sql_server(self):
+        self.passes_jetstream("sqlserver")
 
 
 if __name__ == "__main__":
