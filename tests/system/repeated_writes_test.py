@@ -9,9 +9,11 @@ from rig import until
 
 PROGRAM = sys.argv.pop(1)
 POLL = "sql:SELECT id FROM jobs WHERE done = 0?onConsume=UPDATE jobs SET done = 1 WHERE id = :#id&initialDelay=0&delay=20"
+SEND = "to: '%s'"
+CAPTURED = "transacted: { steps: [ to: 'sql:INSERT INTO jobs VALUES (0, 1)', to: '%s' ] }"
 ROUTES = """
 - beans: [ { name: inbox, type: drom.sqlIdempotentRepository } ]
-- from: { uri: "%s", steps: [ setBody: { constant: same }, to: "%s", to: "%s", to: "%s?resilience=none" ] }
+- from: { uri: "%s", steps: [ setBody: { constant: same }, %s, %s, to: "%s?resilience=none" ] }
 - from:
     uri: "%s"
     steps: [ transacted: {}, idempotentConsumer: { header: %s, idempotentRepository: inbox, steps: [ to: "sql:INSERT INTO got VALUES (1)" ] } ]
@@ -26,29 +28,33 @@ GROUP = """
 
 
 class RepeatedWrites(unittest.TestCase):
-    def takes_once(self, source, store, header):
+    def takes_once(self, source, store, header, step, waiting):
         calls = []
         receiver = self.enterContext(HttpMock(lambda _request: calls.append(1) or (503 if len(calls) < 5 else 200)))
-        cluster = self.enterContext(Cluster(PROGRAM, "sqlite", ROUTES % (source, store, store, receiver.url, store, header)))
+        cluster = self.enterContext(Cluster(PROGRAM, "sqlite", ROUTES % (source, step % store, step % store, receiver.url, store, header)))
         cluster.sql("CREATE TABLE got (n)")
         cluster.sql("CREATE TABLE jobs (id, done)")
         Node(cluster).until_match("running: ")
         is_poll = source == POLL
         cluster.sql("INSERT INTO " + ("jobs VALUES (1, 0), (2, 0)" if is_poll else "outbox_first (payload) VALUES ('a'), ('a')"))
         until(lambda: len(calls) >= 6, "the end of the outage")
-        until(lambda: not cluster.count("outbox_second WHERE status <> 'sent'" if is_poll else "drom_timer"), "all deliveries")
+        until(lambda: not cluster.count(waiting), "all deliveries")
         self.assertEqual(cluster.count("got"), 4)
 
     def test_a_polled_row_into_an_outbox(self):
-        self.takes_once(POLL, "outbox:second", "eventId")
+        self.takes_once(POLL, "outbox:second", "eventId", SEND, "outbox_second WHERE status <> 'sent'")
 
     def test_an_event_into_a_durable_queue(self):
-        self.takes_once("outbox:first?initialDelay=20ms", "seda:q?durable=true", "CamelDeliveryId")
+        self.takes_once("outbox:first?initialDelay=20ms", "seda:q?durable=true", "CamelDeliveryId", SEND, "drom_timer")
+
+    def test_an_event_into_a_captured_send(self):
+        self.takes_once("outbox:first?initialDelay=20ms", "seda:q", "eventId", CAPTURED, "outbox_db_sends WHERE status <> 'sent'")
 
     def after_two_failures(self, routes):
         """Of the second call of one polled row."""
         calls = []
-        receiver = self.enterContext(HttpMock(lambda request: calls.append(request.path) or (503 if calls.count("/b") in (1, 2) and request.path == "/b" else 200)))
+        receiver = self.enterContext(HttpMock(
+            lambda request: calls.append(request.path) or (503 if request.path == "/b" and calls.count("/b") < 3 else 200)))
         cluster = self.enterContext(Cluster(PROGRAM, "sqlite", routes.replace("POLL", POLL).replace("URL", receiver.url.rstrip("/"))))
         cluster.sql("CREATE TABLE got (n)")
         cluster.sql("CREATE TABLE jobs AS SELECT 1 AS id, 0 AS done")

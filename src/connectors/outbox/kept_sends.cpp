@@ -11,6 +11,7 @@
 #include "spi/kept_form.hpp"
 #include "spi/load/send_targets.hpp"
 #include "spi/passed_headers.hpp"
+#include "spi/step_ids.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trace/observed_producer.hpp"
 #include "spi/trace/places.hpp"
@@ -118,6 +119,9 @@ class SendCaptured final : public AsyncProcessor {
     Result<void> restored = restore_local_headers(exchange);
     if (restored) restored = restore_body(exchange.message);
     if (!restored) co_return exchange.fail(std::move(restored.error()));
+    // A message that comes again writes another row, so an inbox in this process needs the id of the call.
+    if (const std::string id(exchange.message.headers.text(kStoredEvent)); !id.empty())
+      exchange.message.headers.set(kEventId, id);
     begin_calls(exchange, scope.env);
     watch_headers(exchange);
     mark_delivery(exchange, scope);
