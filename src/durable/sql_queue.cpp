@@ -1,7 +1,6 @@
 #include "durable/sql_queue.hpp"
 
 #include <charconv>
-#include <format>
 
 #include "durable/stranded.hpp"
 #include "outbox/table/sql.hpp"
@@ -94,9 +93,10 @@ async<Result<void>> QueueReader::confirm_drained() {
       {"due_at <= {now}", {ErrorKind::transient, "messages are due"}}};
   for (const auto& [condition, left] : kinds) {
     const std::string text =
-        std::format("SELECT 1 FROM drom_timer WHERE name = $1 AND {} ORDER BY due_at", condition);
-    const Result<sql::Rows> rows = co_await database_.execute(
-        statement(syntax_, text + " {LIMIT 1}", {}), List(1, Value(options_.name)));
+        sql::fill("SELECT 1 FROM drom_timer WHERE name = $1 AND {left} ORDER BY due_at {LIMIT 1}",
+                  {{"left", condition}});
+    const Result<sql::Rows> rows =
+        co_await database_.execute(statement(syntax_, text, {}), List(1, Value(options_.name)));
     if (!rows) co_return Error(ErrorKind::transient, rows.error().what);
     if (!rows->rows.empty()) co_return left;
   }

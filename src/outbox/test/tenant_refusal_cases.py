@@ -25,7 +25,7 @@ class Refusals:
       - aggregate: {{ correlationExpression: {{ header: id }}, aggregationStrategy: GroupedBody, completionTimeout: 1s,
                       whenSourceIsFull: acknowledge, steps: [log: c] }}
 {others}""")
-        ran = subprocess.run([sys.argv[1], "validate", path], capture_output=True, text=True)
+        ran = subprocess.run([sys.argv[1], "validate", path], capture_output=True, text=True, check=False)
         return ran.returncode, sorted(re.findall(r"all tenants share this (\w+)",
                                                  ran.stdout + ran.stderr) + re.findall(r"(no tenant|same tables),", ran.stderr))
 

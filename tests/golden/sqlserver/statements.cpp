@@ -369,6 +369,7 @@ class SqlWriters {
     run(reader.note_crashes({{.id = "", .crashes = 1}}));
     run(reader.bring_forward({{.seq = 1, .id = "1"}}));
     run(reader.count());
+    run(reader.confirm_drained());
     run(reader.close());
     db_.canned["AND due_at BETWEEN $2 AND $3"] = {{1, 1}};
     durable::QueueOrder order(db_, "seda:q", engine_.context().log());
