@@ -17,7 +17,8 @@ ADDRESS = "11.0.0.1"
 SEND = "- from: {{ uri: 'timer:a?delay=0&period=200', steps: [ to: '{}' ] }}\n"
 # A route, and the option that accepts the risk.
 BROKERS = {
-    "rabbitmq": (SEND.format("rabbitmq:default?routingKey=a&addresses=%(host)s:7000&username=u&password=secret%(more)s"), "&sslEnabled=false"),
+    "rabbitmq": (SEND.format("rabbitmq:default?routingKey=a&addresses=%(host)s:7000&username=u&password=secret%(more)s"),
+                 "&sslEnabled=false"),
     "nats": (SEND.format("nats:a?servers=%(host)s:7000&username=u&password=secret%(more)s"), "&secure=false"),
     "redis": (SEND.format("redis:%(host)s:7000?command=PING&password=secret%(more)s"), "&ssl=false"),
     "amqp": (SEND.format("amqp:queue:a?host=%(host)s&port=7000&username=u&password=secret%(more)s"), "&useSsl=false"),

@@ -16,7 +16,9 @@ ROUTES = """
 - from: { uri: "%s", steps: [ setBody: { constant: same }, %s, %s, to: "%s?resilience=none" ] }
 - from:
     uri: "%s"
-    steps: [ transacted: {}, idempotentConsumer: { header: %s, idempotentRepository: inbox, steps: [ to: "sql:INSERT INTO got VALUES (1)" ] } ]
+    steps:
+      - transacted: {}
+      - idempotentConsumer: { header: %s, idempotentRepository: inbox, steps: [ to: "sql:INSERT INTO got VALUES (1)" ] }
 """
 GROUP = """
 - beans: [ { name: inbox, type: drom.sqlIdempotentRepository } ]
@@ -68,12 +70,15 @@ class RepeatedWrites(unittest.TestCase):
 - from:
     uri: "POLL"
     steps:
-      - idempotentConsumer: { simple: "${body[id]}", idempotentRepository: inbox, steps: [ transacted: { steps: [ to: "sql:INSERT INTO got VALUES (1)" ] } ] }
+      - idempotentConsumer:
+          simple: "${body[id]}"
+          idempotentRepository: inbox
+          steps: [ transacted: { steps: [ to: "sql:INSERT INTO got VALUES (1)" ] } ]
       - to: URL/b?resilience=none"""), (1, 3))
 
     def test_a_handler_does_not_store_an_answer_in_place_of_the_message(self):
         self.assertEqual(self.after_two_failures("""
-- onException: { exception: [ java.lang.Exception ], handled: { constant: "true" }, steps: [ to: "sql:INSERT INTO got VALUES (:#${body})" ] }
+- onException: { exception: [ Exception ], handled: { constant: "true" }, steps: [ to: "sql:INSERT INTO got VALUES (:#${body})" ] }
 - from: { uri: "POLL", steps: [ to: "URL/a", to: "URL/b?resilience=none" ] }"""), (0, 3))
 
     def test_the_members_of_a_group_keep_their_order_when_one_call_fails(self):
@@ -90,11 +95,14 @@ class RepeatedWrites(unittest.TestCase):
         inbox = "idempotentConsumer: { %s, idempotentRepository: inbox, steps: [ log: a ] }"
         by_id, by_body = inbox % "header: eventId", inbox % "simple: '${body}'"
         split = "split: { simple: '${body}', steps: [ %s ] }"
-        for strategy, step, is_refused in (("GroupedBody", by_id, True), ("GroupedBody", split % by_id, False), ("UseLatest", by_id, False),
-                                           ("GroupedBody", split % by_body, False), ("GroupedBody, keepEnvelope: false", split % by_id, True)):
+        for strategy, step, is_refused in (("GroupedBody", by_id, True), ("GroupedBody", split % by_id, False),
+                                           ("UseLatest", by_id, False),
+                                           ("GroupedBody", split % by_body, False),
+                                           ("GroupedBody, keepEnvelope: false", split % by_id, True)):
             with self.subTest(strategy, step=step), Cluster(PROGRAM, "sqlite", GROUP % (strategy, step)) as cluster:
                 ran = subprocess.run([PROGRAM, "validate", cluster.folder / "routes.yaml"], capture_output=True, text=True, check=False)
-                self.assertEqual((ran.returncode, "another group under this id" in ran.stderr), (78 if is_refused else 0, is_refused), ran.stderr)
+                self.assertEqual((ran.returncode, "another group under this id" in ran.stderr), (78 if is_refused else 0, is_refused),
+                                 ran.stderr)
 
 
 if __name__ == "__main__":

@@ -61,8 +61,8 @@ ROUTES = f"""
       - to: "{NOTE % ("fired", "CamelDeliveryId")}"
 """
 # Wrong routes, and what the checker must say of them.
-PLANTED = {"no-inbox": ("header: message", 'simple: "${uuid}"', "twice"),
-           "memory": ("aggregationRepository: groups", "", "lost")}
+PLANTED = {"no-inbox": (ROUTES.replace("header: message", 'simple: "${uuid}"'), "twice"),
+           "memory": (ROUTES.replace("aggregationRepository: groups", "").replace("header: CamelDeliveryId", 'simple: "${uuid}"'), "lost")}
 SERIAL = {"sqlite": "integer PRIMARY KEY", "postgres": "bigserial", "mysql": "serial", "sqlserver": "bigint IDENTITY"}
 
 
@@ -161,7 +161,7 @@ def drain(cluster, acknowledged, hold_up):
 
 def campaign(options, kind, kills, planted=None):
     began = time.monotonic()
-    with Cluster(options.program, kind, ROUTES.replace(*PLANTED[planted][:2]) if planted else ROUTES) as cluster:
+    with Cluster(options.program, kind, PLANTED[planted][0] if planted else ROUTES) as cluster:
         cluster.sql(f"CREATE TABLE history (n {SERIAL[kind]}, kind text, id text, body text)")
         nodes = [Node(cluster, lease="10s" if kind == "sqlite" else options.lease) for _ in range(NODES)]
         acknowledged, enough, abort = set(), threading.Event(), threading.Event()
@@ -187,7 +187,7 @@ def campaign(options, kind, kills, planted=None):
           f"{time.monotonic() - began:.0f} s, {len(acknowledged)} messages, {counts['effect']} groups in "
           f"{counts['delivery']} deliveries, {counts['fired']} firings, {counts['cancelled']} timers cancelled; "
           f"violations: {found or 0}", flush=True)
-    return PLANTED[planted][2] in found if planted else not found
+    return PLANTED[planted][1] in found if planted else not found
 
 
 def main():

@@ -73,9 +73,10 @@ class RunLimits(unittest.TestCase):
         call, every = f"to: 'http://127.0.0.1:{free_port()}?resilience=none'", "exception: [%s], steps: [log: failed]"
         job = "- from: { uri: 'timer:a?delay=0', steps: [%s] }\n"
         for name, code in ("java.lang.Exception", 1), ("retryable", 0):
-            self.run_job(f"- onException: {{ handled: {{ constant: 'true' }}, {every % name} }}\n" + job % call, "--max-messages=1", code=code)
+            handler = f"- onException: {{ handled: {{ constant: 'true' }}, {every % name} }}\n"
+            self.run_job(handler + job % call, "--max-messages=1", code=code)
             self.run_job(job % f"doTry: {{ steps: [{call}], doCatch: [{{ {every % name} }}] }}", "--max-messages=1", code=code)
-        group = "aggregate: { correlationExpression: { constant: a }, aggregationStrategy: GroupedBody, completionSize: 2, steps: [log: a] }"
+        group = "aggregate: { correlationExpression: { constant: a }, aggregationStrategy: UseLatest, completionSize: 2, steps: [log: a] }"
         self.assertIn("is lost", self.run_job(job % group, "--max-messages=1", code=1))
 
     def test_a_row_that_cannot_be_marked_is_not_done(self):
@@ -102,7 +103,8 @@ class RunLimits(unittest.TestCase):
 
     def test_a_limit_of_messages_waits_for_what_the_run_stores(self):
         for store in "outbox:events", "seda:q?durable=true":
-            routes = (f"- from: {{ uri: 'timer:a?delay=0', steps: [setBody: {{ constant: 'a,b' }}, split: {{ tokenize: ',', steps: [to: '{store}'] }}] }}\n"
+            routes = (f"- from: {{ uri: 'timer:a?delay=0', steps: [setBody: {{ constant: 'a,b' }}, "
+                      f"split: {{ tokenize: ',', steps: [to: '{store}'] }}] }}\n"
                       f"- route: {{ id: drain, from: {{ uri: '{store}', steps: [delay: {{ constant: 300 }}, log: sent] }} }}\n")
             self.assertIn("drain: 2 done", self.run_job(DATABASE + routes, "--max-messages", "1"))
 
