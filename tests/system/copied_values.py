@@ -242,6 +242,7 @@ IN_CHILD = "collectgarbage('count')"
 
 def grouped(**options):
     return {"aggregate": {"correlationExpression": {"header": "trip"}, "aggregationStrategy": "GroupedBody", "completionSize": 1, **options,
+                          "completionTimeout": "1h",
                           **({} if options else {"whenSourceIsFull": "acknowledge"}), "steps": [set_body("simple", "${body[0]}"), ON]}}
 
 
