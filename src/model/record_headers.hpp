@@ -10,6 +10,8 @@ namespace drom {
 // second holds the key of one part, where the source's own header lists those of a whole batch.
 inline constexpr const char* kSourceGroupHeader = "drom.sourceGroup";
 inline constexpr std::string_view kPartKeyHeader = "drom.partKey";
+// Stored too. In a group, the key of its first message, whose headers it has but not its key.
+inline constexpr std::string_view kFirstKeyHeader = "drom.firstKey";
 // Stored too. It tells an operator's replay of an event from a repeat, which a broker may drop.
 inline constexpr std::string_view kReplayHeader = "drom.replay";
 

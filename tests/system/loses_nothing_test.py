@@ -24,7 +24,7 @@ BROKEN_ONCE = (
     ("poll", (), "http", "alerts"), ("file", (), "sql", "names a class"), ("outbox", ("split",), "inbox by id", None),
     ("outbox", ("split", "durable"), "inbox by id", None), ("outbox", ("split", "computed"), "inbox by id", None),
     ("queue", ("split", "stored send"), "inbox by id", None), ("poll", ("computed", "merged"), "http", None),
-    ("file", (), "http", "calls an alert"),
+    ("file", (), "http", "calls an alert"), ("outbox", ("guard", "aggregate"), "transaction", None),
 )
 
 

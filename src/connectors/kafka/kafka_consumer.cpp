@@ -285,6 +285,7 @@ class KafkaConsumer final : public Consumer,
     const bool transactional = transactions_->wanted();
     // The next batch can repeat a key, so batches run in sequence.
     if (keyed || transactional) exchange.sequence = "batch";
+    if (keyed) exchange.key = options_.group;  // and so they must behind a store
     if (transactional) give_ticket(exchange, handles);
     batches_.emplace(exchange.delivery, std::move(handles));
     batch.push_back(std::move(exchange));

@@ -80,7 +80,13 @@ Value inherited_key(const Exchange& exchange) {
   for (const char* const name : {"CamelKafkaKey", kKey, "outbox.key", kSourceGroupHeader})
     if (!found) found = exchange.message.headers.find(name);
   const List* const keys = found ? found->as_list() : nullptr;
-  if (!keys) return found ? *found : Value();
+  if (!keys) {
+    const std::string_view named = found ? found->raw() : std::string_view();
+    const Value* const first = exchange.message.headers.find(kFirstKeyHeader);
+    if (first && first->raw() == named && !exchange.key.empty() && exchange.key != named)
+      return exchange.key;
+    return found ? *found : Value();
+  }
   // In a part of a batch, the list is that of the batch unless a step has set another.
   const Value* const own = exchange.message.headers.find(kPartKeyHeader);
   const Value* const batch = exchange.message.headers.find(kBatchSize);
@@ -88,7 +94,8 @@ Value inherited_key(const Exchange& exchange) {
   if (const List* const bodies = exchange.message.body.as_list())
     return bodies->size() == keys->size() ? *found : Value();
   const Value* const part = exchange.properties.find("CamelSplitIndex");
-  const size_t at = part ? static_cast<size_t>(part->to_int().value_or(-1)) : keys->size();
+  if (!part) return exchange.key.empty() ? Value() : Value(exchange.key);  // the batch as a whole
+  const auto at = static_cast<size_t>(part->to_int().value_or(-1));
   return at < keys->size() ? (*keys)[at] : Value();
 }
 

@@ -158,9 +158,8 @@ class Aggregate final : public HoldingStep {
         discard(open.claim);
         continue;
       }
-      Exchange exchange = open.merged.take(o_.merge);
+      Exchange exchange = take_group(open.merged, o_.merge, key);
       exchange.properties.set(kSize, static_cast<int64_t>(size));
-      set_written_key(exchange, key);
       exchange.properties.set(kCompletedBy, name_of(by));
       if (as_failures) exchange.fail(incomplete_group_error());
       send({std::move(exchange), std::move(open.claim), std::move(key), size});
@@ -323,13 +322,13 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
       {.block = stored ? StepPosition::Block::group : RouteGraph::current(context).position.block});
   if (stored) return make_durable(std::move(o), *stored, spec, config, context);
   const bool constant = spec.find("correlationExpression")->expression.language == "constant";
-  HolderFacts facts{
-      .size = o.size ? 0 : rules.size,
-      .one_group = constant || rules.on_new_group,
-      .timed = timed && config.text("whenSourceIsFull") == "wait",
-      .may_acknowledge = config.text("whenSourceIsFull") != "wait",
-      .drops_at_stop = !o.forces_on_stop && !o.ends_incomplete() && !(o.waits_on_stop && timed),
-      .cure = "add an aggregationRepository of type drom.sqlAggregationRepository"};
+  HolderFacts facts{.size = o.size ? 0 : rules.size,
+                    .one_group = constant || rules.on_new_group,
+                    .timed = timed && config.text("whenSourceIsFull") == "wait",
+                    .may_acknowledge = config.text("whenSourceIsFull") != "wait",
+                    .drops_at_stop = !o.forces_on_stop && !o.ends_incomplete() &&
+                                     !(o.waits_on_stop && timed) && (o.size || rules.size != 1),
+                    .cure = "add an aggregationRepository of type drom.sqlAggregationRepository"};
   return Step(std::make_unique<Aggregate>(std::move(o), std::move(facts), spec, context));
 }
 

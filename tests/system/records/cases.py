@@ -45,6 +45,40 @@ class Cases(BrokerCase):
         kafka.send([TWICE])
         self.assertEqual(drom.until(kafka.read, "the record")[0][1], Record(b"22", b"k", TWICE.headers))
 
+    def test_a_group_that_is_one_record_has_its_correlation_key(self):
+        join = {"setBody": {"simple": "${bodyAs(String)}!"}}
+        for key, strategy, steps, option in (
+            (b"all", "String", [], ""), (b"all", "GroupedBody", [join], ""), (b"tea", "String", [], "&key=${header.kafka.KEY}"),
+            (b"own", "String", [{"setHeader": {"name": "kafka.KEY", "constant": "own"}}], ""), (b"rum", "UseLatest", [], ""),
+            (None, "String", [{"removeHeader": {"name": "kafka.KEY"}}], ""),
+        ):
+            with self.subTest(strategy=strategy, steps=steps, option=option):
+                kafka = Kafka(self)
+                got, _ = self.passed(kafka, STOCK, 1, group(*steps, {"to": kafka.target + option}, aggregationStrategy=strategy))
+                self.assertEqual([one.key for one in got], [key])
+
+    def test_groups_that_mix_keys_have_one_key_behind_an_outbox(self):
+        repository = {"beans": [{"name": "groups", "type": "drom.sqlAggregationRepository"}]}
+        for stored in {}, {"aggregationRepository": "groups"}:
+            with self.subTest(**stored):
+                kafka, got = Kafka(self), []
+                step = group({"to": "outbox:o"}, aggregationStrategy="String", completionSize=2, **stored)
+                drom = self.start(repository, route(kafka.source("r"), step), route("outbox:o", {"to": kafka.target}))
+                kafka.send([*STOCK, STOCK[2]])
+                drom.until(lambda kafka=kafka, got=got: got.extend(one.key for _, one in kafka.read()) or len(got) == 2, "the groups")
+                self.assertEqual(got, [b"all", b"all"])
+                drom.terminate()
+
+    def test_a_batch_that_is_one_record_has_one_key(self):
+        for stored in False, True:
+            with self.subTest(stored=stored):
+                kafka, text = Kafka(self), body("${bodyAs(String)}!")
+                relay = [route("outbox:o", {"to": kafka.target})] * stored
+                drom = self.start(route(kafka.source("r") + BATCH, text, {"to": "outbox:o" if stored else kafka.target}), *relay)
+                kafka.send(STOCK)
+                self.assertEqual(drom.until(kafka.read, "the batch")[0][1].key.decode(), re.search(r"groupId=([^&]+)", kafka.source("r"))[1])
+                drom.terminate()
+
     def test_a_step_replaces_all_values_of_a_header(self):
         kafka = Kafka(self)
         got, _ = self.passed(kafka, [TWICE], 1, {"setHeader": {"name": "h-n", "constant": "3"}}, {"to": kafka.target})

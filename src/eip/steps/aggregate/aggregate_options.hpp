@@ -5,7 +5,9 @@
 #include "eip/aggregation.hpp"
 #include "eip/holding_step.hpp"
 #include "eip/steps/aggregate/aggregate_spec.hpp"
+#include "eip/steps/aggregate/group_content.hpp"
 #include "machines/aggregator.hpp"
+#include "model/record_headers.hpp"
 #include "spi/former_key.hpp"
 
 namespace drom::durable {
@@ -99,6 +101,18 @@ inline void set_written_key(Exchange& exchange, const std::string& key) {
   const Value* const known = prefix.empty() ? nullptr : exchange.properties.find(kKey);
   if (known && known->raw() == key) return;  // the route has begun it with the tenant
   exchange.properties.set(kKey, key.substr(key.starts_with(prefix) ? prefix.size() : 0));
+}
+
+// Groups of one correlation key can mix the keys of their messages, and a store or a broker keeps
+// them in order only under a key that they all have.
+inline Exchange take_group(GroupContent& content, const MergeRule& rule, const std::string& key) {
+  Exchange out = content.take(rule);
+  set_written_key(out, key);
+  if (rule.keeps_one || !content.has_keys()) return out;
+  const std::string first = std::exchange(out.key, out.properties.find(kKey)->to_text());
+  if (Headers& headers = out.message.headers; first != out.key && !headers.find(kFirstKeyHeader))
+    headers.set(kFirstKeyHeader, first);
+  return out;
 }
 
 struct Options {

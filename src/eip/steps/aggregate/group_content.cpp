@@ -4,6 +4,7 @@
 
 #include "spi/attachments/tenant.hpp"
 #include "spi/envelope.hpp"
+#include "spi/kept_form.hpp"
 
 namespace drom {
 namespace {
@@ -43,6 +44,7 @@ void GroupContent::note_member(const Exchange& part) {
 
 Result<void> GroupContent::add(const MergeRule& rule, const Exchange& part, size_t size) {
   id_.add(part);
+  has_keys_ |= !own_key(part).empty();
   links_before_ = links_.members.size();
   links_.add(part);
   if (rule.collector) {

@@ -17,6 +17,7 @@ class GroupContent {
   // The merged exchange. A Collector keeps its result in CamelGroupedExchange until take().
   Exchange& exchange() { return *merged_; }
   Exchange take(const MergeRule& rule);
+  bool has_keys() const { return has_keys_; }
 
  private:
   // A strategy consumes the merged exchange even when it fails. Copying that for each message would
@@ -35,6 +36,7 @@ class GroupContent {
   GroupLinks links_;
   size_t links_before_ = 0;
   size_t length_before_ = 0;  // of the collected list or text
+  bool has_keys_ = false;     // a part had a key
 };
 
 }  // namespace drom

@@ -145,10 +145,9 @@ Result<Exchange> Courier::exchange_of(const Delivery& group) {
     const Result<void> added = part ? merge_member(o_, content, *part, i, scope_) : part.error();
     if (!added) return added.error();
   }
-  Exchange out = content.take(o_.merge);
+  Exchange out = take_group(content, o_.merge, group.key);
   drop_signals(out.properties);
   out.properties.set(kSize, group.size);
-  set_written_key(out, group.key);
   out.properties.set(kCompletedBy, group.completed_by);
   // Beyond the numbers that the engine counts.
   out.serial = static_cast<uint64_t>(durable::stable_hash(group.id)) | uint64_t{1} << 62;
