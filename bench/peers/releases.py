@@ -24,6 +24,11 @@ def sagas(name: str, store: Store, target: float | None) -> Iterator[Race]:
         partial(saga_rate, drom, store), partial(saga_rate, release, store))
 
 
+def orders(name: str, store: Store) -> Iterator[Race]:
+    yield Race(f"quickstart on {name}, orders/s", RELEASE, 0.95).run(
+        partial(order_rate, store, batch=True), partial(order_rate, store, release, batch=True))
+
+
 def lone_request(name: str, store: Store) -> Iterator[Race]:
     yield Race(f"quickstart on {name} with one connection, orders/s", f"{RELEASE} without batch", None).run(
         partial(order_rate, store, batch=True, connections=1), partial(order_rate, store, release, connections=1))
@@ -41,6 +46,8 @@ RACES: dict[str, Callable[[], Iterator[Race]]] = {
     "release-routes": routes,
     "release-sagas-sqlite": partial(sagas, "SQLite", Sqlite, 0.9),
     "release-sagas-postgres": partial(sagas, "PostgreSQL", Postgres, 1.5),
+    "release-orders-sqlite": partial(orders, "SQLite", Sqlite),
+    "release-orders-postgres": partial(orders, "PostgreSQL", Postgres),
     "release-lone-sqlite": partial(lone_request, "SQLite", Sqlite),
     "release-lone-postgres": partial(lone_request, "PostgreSQL", Postgres),
     "release-far": far,
