@@ -1,38 +1,20 @@
 """A run that ends by `--max-idle-seconds` exits with 0 only when its sources have nothing left. Argument: the program `drom`."""
-import contextlib
 import os
 import re
 import subprocess
 import sys
-import threading
-import time
 import unittest
 import uuid
 
 from durable_nodes import Cluster, available
 from ports import free_port
-from private_network import Forwarder, connect, copy
-from rig import SLOWDOWN, TIMEOUT_S
+from rig import TIMEOUT_S
+from slow_network import TEXT, SlowNetwork
 
 PROGRAM = sys.argv.pop(1)
-TEXT = "the-slow-one"
 
 
-class SlowNetwork(Forwarder):
-    """The first answer that has the message takes longer than the run's idle time."""
-    was_slow = False
-
-    def finish_request(self, request, _client):
-        with connect(self.target) as server, contextlib.suppress(OSError):
-            threading.Thread(target=copy, args=(request, server), daemon=True).start()
-            while data := server.recv(65536):
-                if TEXT.encode() in data and not self.was_slow:
-                    self.was_slow = True
-                    time.sleep(2.5 * SLOWDOWN)
-                request.sendall(data)
-
-
-class Jobs(unittest.TestCase):
+class Case(unittest.TestCase):
     def begin(self, kind="sqlite"):
         if not available(kind):
             self.skipTest("no server")
@@ -50,10 +32,11 @@ class Jobs(unittest.TestCase):
         self.job(f"{self.beans}- from: {{ uri: 'timer:a?delay=0', steps: [ setBody: {{ constant: {TEXT} }}, to: '{sink}' ] }}\n",
                  "--max-messages=1")
 
-    def waits_for(self, source, sink, port):
+    def waits_for(self, source, sink, port, then=lambda: None):
         drain = f"{self.beans}- route: {{ id: drain, from: {{ uri: '{source}', steps: [ log: got ] }} }}\n"
         self.assertIn("drain: 0 done", self.job(drain))
         self.fill(sink)
+        then()
         near = free_port()
         with SlowNetwork(("127.0.0.1", near), ("127.0.0.1", port)) as network:
             self.assertIn("drain: 1 done", self.job(re.sub(rf"\b{port}\b", str(near), drain)))
@@ -66,6 +49,8 @@ class Jobs(unittest.TestCase):
             self.skipTest("no server")
         return int(re.search(r"(?:port=|:)(\d{4,5})\b", address)[1])
 
+
+class Jobs(Case):
     def outbox(self, source, sink):
         self.begin("postgres")
         self.waits_for(f"outbox:{self.name}?{source}", f"outbox:{self.name}?{sink}", self.port_of("POSTGRES"))
@@ -84,10 +69,32 @@ class Jobs(unittest.TestCase):
         uri = f"rabbitmq:default?addresses=127.0.0.1:{(port := self.port_of('RABBITMQ'))}"
         self.waits_for(f"{uri}&queues={self.name}", f"{uri}&routingKey={self.name}", port)
 
-    def test_jetstream(self):
+    def test_a_redis_stream_that_reports_no_lag(self):
         self.begin()
-        uri = f"nats:{self.name}?servers=127.0.0.1:{(port := self.port_of('NATS'))}&jetstreamEnabled=true&jetstreamName={self.name}"
-        self.waits_for(uri + "&durableName=drain", uri, port)
+        uri = f"redis:127.0.0.1:{(port := self.port_of('REDIS'))}?key={self.name}"
+
+        def redis(*words):
+            return subprocess.check_output(["redis-cli", "-p", str(port), *words], text=True).strip()
+
+        self.waits_for(uri + "&command=XREADGROUP&group=drain", uri + "&command=XADD", port,
+                       lambda: redis("XDEL", self.name, redis("XADD", self.name, "*", "body", "gone")))
+
+    def test_a_redis_list(self):
+        self.begin()
+        uri = f"redis:127.0.0.1:{(port := self.port_of('REDIS'))}?key={self.name}"
+        self.waits_for(uri + "&command=BLMOVE", uri + "&command=RPUSH", port)
+
+    def test_a_webhook_for_a_customer_that_waits_for_its_retry(self):
+        self.begin()
+        bean = f"{self.beans}- beans: [{{ name: hooks, type: drom.webhooks, properties: {{ allowPrivateAddresses: true }} }}]\n"
+        send = """- from: { uri: 'timer:a?delay=0&repeatCount=1', steps: [ setHeader: { name: customer, constant: %s }, setBody: { constant: '{}' },
+                                                   to: 'customer-webhooks:hooks?type=t' ] }\n"""
+        self.job(bean + send % "nobody")
+        self.cluster.sql("INSERT INTO drom_hooks_endpoints (customer, id, url, secret) "
+                         f"VALUES ('ada', 'one', 'http://127.0.0.1:{free_port()}/', 'whsec_{'A' * 32}')")
+        self.job(bean + send % "ada", code=1)
+        self.cluster.sql("UPDATE drom_timer SET due_at = due_at + 3600000")
+        self.assertIn("messages wait for a retry", self.job(bean + send % "nobody", code=1))
 
     def test_a_message_of_a_durable_queue_that_waits_for_its_retry(self):
         for kind in "sqlite", "postgres", "mysql", "sqlserver":
@@ -103,6 +110,24 @@ class Jobs(unittest.TestCase):
         self.cluster.sql("DELETE FROM drom_timer")
         self.fill("seda:q?durable=true&delay=1h")
         self.job(drain % "log: got")
+
+
+class OwnServers(Case):
+    def test_jetstream(self):
+        self.begin()
+        uri = f"nats:{self.name}?servers=127.0.0.1:{(port := self.port_of('NATS'))}&jetstreamEnabled=true&jetstreamName={self.name}"
+        self.waits_for(uri + "&durableName=drain", uri, port)
+
+    def test_amqp(self):
+        self.begin()
+        uri = f"amqp:queue:{self.name}?brokerUrl=amqp://127.0.0.1:{(port := self.port_of('AMQP'))}"
+        self.waits_for(uri, uri, port)
+
+    def test_sqs(self):
+        self.begin()
+        uri = (f"aws2-sqs:{self.name}?region=us-east-1&accessKey=test&secretKey=secret&autoCreateQueue=true&overrideEndpoint=true"
+               f"&uriEndpointOverride=http://127.0.0.1:{(port := self.port_of('AWS2_SQS'))}")
+        self.waits_for(uri + "&waitTimeSeconds=1", uri, port)
 
 
 if __name__ == "__main__":

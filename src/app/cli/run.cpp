@@ -158,7 +158,8 @@ void add_run(CLI::App& app, int& exit_code) {
   for (const auto& [flag, name, help] :
        {std::tuple{"--max-idle-seconds", "maxIdleSeconds",
                    "Ends when no message has succeeded for so long"},
-        {"--max-messages", "maxMessages", "Ends after so many messages of all sources"},
+        {"--max-messages", "maxMessages",
+         "Ends after so many messages, and what these have stored"},
         {"--max-seconds", "maxSeconds", "Ends after so long"}})
     verb->add_option(flag, options->limits[name], help)
         ->check(CLI::Range(0, 1'000'000'000))

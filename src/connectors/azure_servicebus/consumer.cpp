@@ -64,9 +64,9 @@ RetryRules retry_rules(const Options& options) {
           .repeats_permanent = true};
 }
 
-// Attaches a feed. With sessions it waits for the next free one; none within `wait` is no error.
-async<Result<void>> add_feed(std::shared_ptr<Locks> locks, std::shared_ptr<Client> client,
-                             milliseconds wait) {
+// Attaches a feed. With sessions it waits for the next free one, and fails with kTimeout after `wait`.
+async<Result<void>> attach_feed(std::shared_ptr<Locks> locks, std::shared_ptr<Client> client,
+                                milliseconds wait) {
   Site& site = *locks->site;
   const auto feed = std::make_shared<Feed>();
   amqp::LinkOptions wanted;
@@ -84,13 +84,7 @@ async<Result<void>> add_feed(std::shared_ptr<Locks> locks, std::shared_ptr<Clien
     wanted.long_poll = wait == kSessionWait;
   }
   const Result<std::shared_ptr<amqp::Link>> link = co_await client->attach(wanted);
-  if (!link) {
-    const std::string& why = link.error().type;
-    if (site.options.sessions &&
-        (why == kTimeout || why == kBusy || why == "com.microsoft:session-cannot-be-locked"))
-      co_return Result<void>();
-    co_return link.error();
-  }
+  if (!link) co_return link.error();
   feed->link = *link;
   if (site.options.sessions) {
     const amqp::Attached& remote = feed->link->remote();
@@ -106,6 +100,17 @@ async<Result<void>> add_feed(std::shared_ptr<Locks> locks, std::shared_ptr<Clien
   locks->feeds.push_back(feed);
   locks->changed.ring_all();
   co_return Result<void>();
+}
+
+// The same, but it is no error if the service has no session to give.
+async<Result<void>> add_feed(std::shared_ptr<Locks> locks, std::shared_ptr<Client> client,
+                             milliseconds wait) {
+  const Result<void> attached = co_await attach_feed(locks, client, wait);
+  if (attached || !locks->site->options.sessions) co_return attached;
+  const std::string& why = attached.error().type;
+  const bool has_none =
+      why == kTimeout || why == kBusy || why == "com.microsoft:session-cannot-be-locked";
+  co_return has_none ? Result<void>() : attached;
 }
 
 async<> accept_sessions(std::shared_ptr<Locks> locks, std::shared_ptr<Client> client,
@@ -249,8 +254,14 @@ class LockSubscription final : public broker::Subscription {
 
   // The service tells only by a timeout that no further session has messages.
   async<Result<void>> measure() override {
-    if (options_.sessions || locks_->feeds.empty()) co_return Result<void>();
-    const Result<void> drained = co_await amqp::await_drain(locks_->feeds.front()->link, clock_);
+    if (options_.sessions) {
+      const Result<void> next = co_await attach_feed(locks_, client_, kFirstSessionWait);
+      if (next) co_return Error(ErrorKind::transient, "a session has messages");
+      if (next.error().type != kTimeout) co_return next;
+    }
+    Result<void> drained;
+    for (const std::shared_ptr<Feed>& feed : std::vector(std::from_range, locks_->feeds))
+      if (drained && feed->link) drained = co_await amqp::await_drain(feed->link, clock_);
     if (!stopped_) pace();
     co_return drained;
   }

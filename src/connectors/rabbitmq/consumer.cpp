@@ -175,10 +175,17 @@ class QueueSubscription final : public broker::Subscription {
   }
 
   async<Result<void>> measure() override {
-    const Result<int64_t> ready = link_.count_ready();
-    if (!ready) co_return ready.error();
-    q_->state->lag = *ready;
-    co_return Result<void>();
+    Clock& clock = q_->shard.clock;
+    const SteadyTime end = clock.steady() + std::chrono::seconds(10);
+    link_.ask_count();
+    while (!interrupted_ && unsettled().empty() && clock.steady() < end) {
+      if (const std::optional<int64_t> ready = link_.ready_count()) {
+        q_->state->lag = ready;
+        co_return Result<void>();
+      }
+      co_await clock.sleep(milliseconds(5));
+    }
+    co_return Error(ErrorKind::transient, "the broker has not counted its messages");
   }
 
   void interrupt() override {

@@ -108,12 +108,16 @@ void ConsumerLink::adapt_prefetch() {
   if (!done) broken_ = done.error();
 }
 
-Result<int64_t> ConsumerLink::count_ready() {
+void ConsumerLink::ask_count() {
   const std::lock_guard lock(mutex_);
-  if (ready_count_) return *std::exchange(ready_count_, std::nullopt);
+  ready_count_.reset();
   counts_ = true;
   wake_.ring();
-  return Error(ErrorKind::transient, "the broker has not counted its messages");
+}
+
+std::optional<int64_t> ConsumerLink::ready_count() const {
+  const std::lock_guard lock(mutex_);
+  return ready_count_;
 }
 
 // A refusal shows that the broker answers, so it would also deliver.
@@ -128,7 +132,7 @@ void ConsumerLink::answer_count() {
     if (counts) sum += counts->ready;
   }
   lock.lock();
-  ready_count_ = sum;
+  if (!counts_) ready_count_ = sum;
 }
 
 bool ConsumerLink::over() const {

@@ -51,8 +51,9 @@ class ConsumerLink {
   void settle(std::vector<Settlement> settlements);
   // Lets the broker deliver at least `more` messages beside the prefetch, until it is called with 0.
   void widen(size_t more);
-  // The messages that the queues had for nobody after the call before, which has asked for that.
-  Result<int64_t> count_ready();
+  void ask_count();
+  // The messages that the queues had for nobody after the latest ask_count(), once that is known.
+  std::optional<int64_t> ready_count() const;
   // True if the link has ended. Unsettled messages are redelivered after the next open().
   bool over() const;
   // Sends pending settlements, releases the other deliveries and stops consuming.
@@ -91,7 +92,7 @@ class ConsumerLink {
   std::vector<Delivery> ready_;
   std::optional<Error> failure_;
   size_t more_ = 0;
-  bool counts_ = false;                 // count_ready() has asked
+  bool counts_ = false;                 // ask_count() was called
   std::optional<int64_t> ready_count_;  // its answer, until a message arrives
   bool over_ = false;
   bool stopping_ = false;

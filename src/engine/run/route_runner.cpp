@@ -82,18 +82,23 @@ bool RouteRunner::continues_work() const {
   const RouteGraph::Route& route = found->second;
   if (route.relays_sends) return true;
   if (!route.endpoint || !route.endpoint->traits().stored) return false;
-  std::set<const RouteGraph::Route*> seen{&route};
-  for (std::vector open{&route}; !open.empty();) {
-    const RouteGraph::Route* const called = open.back();
-    open.pop_back();
-    for (const size_t call : graph.calls_to(called->source)) {
-      const RouteGraph::Route* const caller = graph.calls()[call].caller;
-      if (!caller->endpoint || !seen.insert(caller).second) continue;
-      if (caller->keeps_messages || caller->endpoint->traits().only_clock) return true;
-      open.push_back(caller);
+  const auto feeders_of = [&](const RouteGraph::Route* fed) {
+    std::set<const RouteGraph::Route*> out;
+    for (std::vector open{fed}; !open.empty();) {
+      const RouteGraph::Route* const called = open.back();
+      open.pop_back();
+      for (const size_t call : graph.calls_to(called->source))
+        if (const auto* const caller = graph.calls()[call].caller;
+            caller->endpoint && out.insert(caller).second)
+          open.push_back(caller);
     }
-  }
-  return false;
+    return out;
+  };
+  // Stores that only feed each other would have no limit.
+  return std::ranges::any_of(feeders_of(&route), [&](const RouteGraph::Route* feeder) {
+    return (feeder->keeps_messages || feeder->endpoint->traits().only_clock) &&
+           !feeders_of(feeder).contains(&route);
+  });
 }
 
 bool RouteRunner::stays_in_database() const {

@@ -95,7 +95,8 @@ async<> RouteSet::run(Route& route) {
 void RouteSet::make_loop(Route& route) {
   LoopServices services = s_;
   services.limit_written = route.limit_written;
-  if (route.internal() || route.runner->continues_work()) services.intake = nullptr;
+  route.continues_work = route.runner->continues_work();
+  if (route.internal() || route.continues_work) services.intake = nullptr;
   services.fatal = [this, &route](const Error& error) { refuse(route, error); };
   services.source_known = [this, &route] {
     if (route.phase == Phase::opening) enter(route, Phase::running);
@@ -356,7 +357,7 @@ void RouteSet::add_progress(RunProgress& sum) const {
     sum.awaits_source |= route->loop->awaits_source();
     if (sum.left.empty()) sum.left = route->loop->left_work();
     // What the run has stored belongs to the messages that it has taken.
-    if (sum.question == 0 || (sum.has_taken_all && !route->runner->continues_work())) continue;
+    if (sum.question == 0 || (sum.has_taken_all && !route->continues_work)) continue;
     const Result<void>& drained = route->loop->drained(sum.question);
     if (drained) continue;
     std::string& note = drained.error().retryable() ? sum.unconfirmed : sum.undone;

@@ -63,6 +63,7 @@ class RouteSet final : public RouteControl {
     Phase phase = Phase::idle;
     milliseconds delay{0};         // before the next start
     bool commanded = false;        // a source that cannot work then fails only this route
+    bool continues_work = false;   // as in RouteRunner
     std::optional<Error> refusal;  // of the latest start
     std::unique_ptr<RouteLoop> loop;
     LentConsumer* lent = nullptr;  // owned by the loop

@@ -108,6 +108,11 @@ class RunLimits(unittest.TestCase):
                       f"- route: {{ id: drain, from: {{ uri: '{store}', steps: [delay: {{ constant: 300 }}, log: sent] }} }}\n")
             self.assertIn("drain: 2 done", self.run_job(DATABASE + routes, "--max-messages", "1"))
 
+    def test_a_limit_of_messages_holds_for_stores_that_feed_each_other(self):
+        self.run_job(DATABASE + "- from: { uri: 'timer:a?delay=0', steps: [setBody: { constant: a }, to: 'outbox:a'] }\n", "--max-messages=1")
+        circle = "".join(f"- from: {{ uri: 'outbox:{one}', steps: [to: 'outbox:{other}?eventId=${{uuid}}'] }}\n" for one, other in ("ab", "ba"))
+        self.assertIn("it has taken its messages", self.run_job(DATABASE + circle, "--max-messages=5"))
+
     def test_events_behind_a_parked_one_are_work_that_is_left(self):
         fill = "- from: { uri: 'timer:a?period=1ms&delay=0', steps: [setBody: { constant: a }, to: 'outbox:events?key=k'] }\n"
         drain = "- from: { uri: 'outbox:events?failurePolicy=park&maximumAttempts=1', steps: [%s] }\n"

@@ -361,7 +361,8 @@ class CdcSource final : public LogSource {
     const int64_t generation = generation_;
     beat_at_ = clock_.steady() + (news_ ? kSyncEvery : cdc_.heartbeat);
     news_ = false;
-    beat_text_ = options_.owner + "/" + std::to_string(++beats_);
+    const auto number = ++beats_;
+    beat_text_ = options_.owner + "/" + std::to_string(number);
     beat_snapshot_.reset();
     beat_lsn_ = 0;
     List params = publication_facts();
@@ -371,7 +372,7 @@ class CdcSource final : public LogSource {
                        ", pg_logical_emit_message(false, $4::text, $5::text)::text";
     Result<sql::Rows> rows = co_await database_.execute(std::move(text), std::move(params));
     if (!rows) log_.debug(options_.uri, "heartbeat: " + rows.error().message());
-    if (!rows || generation != generation_ || !streams()) co_return;
+    if (!rows || generation != generation_ || number != beats_ || !streams()) co_return;
     if (rows->rows.at(0).at(1) != Value(true)) {
       slot_.publication_changed();  // for next(), which may be reading the stream
       interrupt();

@@ -130,6 +130,9 @@ class DeliverySource final : public ForwardingConsumer, public KnowsDueWork {
   DueWork due_work() const override {
     return service_.guard().due_work().with(interface_of<KnowsDueWork>(wrapped())->due_work());
   }
+  async<Result<void>> confirm_drained() override {
+    return interface_of<KnowsDueWork>(wrapped())->confirm_drained();
+  }
   async<> close() override {
     co_await ForwardingConsumer::close();
     co_await dispatch_->upkeep.stop();
