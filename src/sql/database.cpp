@@ -183,6 +183,18 @@ bool run_with_commit(Exchange& exchange, Database& database, const Scope& scope,
   return true;
 }
 
+void follow_statements(Exchange& exchange, Database& database, std::string query) {
+  if (Driver* const driver = pipelining_driver(database))
+    if (DriverTransaction* const transaction = open_for_last(&exchange, *exchange.unit, *driver))
+      transaction->follow(std::move(query));
+}
+
+std::optional<Rows> end_following(Exchange& exchange, Database& database) {
+  const Result<TransactionResource*> joined = exchange.unit->joined(&database, database.name());
+  if (!joined || !*joined || !pipelining_driver(database)) return std::nullopt;
+  return static_cast<DriverTransaction*>(*joined)->end_following();
+}
+
 async<Result<Rows>> execute(Exchange& exchange, Database& database, std::string sql, List params) {
   return run(exchange, database, Command{std::move(sql), std::move(params)});
 }

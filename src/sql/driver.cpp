@@ -53,7 +53,18 @@ async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Comm
     std::vector<Command> enter(1, Command{catalog->enter_schema(), {std::move(schema)}});
     rows = co_await send(std::move(enter), cancellation);
   }
+  followed_.reset();
+  const size_t own = commands.size();
+  // A lone text without parameters can be a script, which needs its trip for itself.
+  const bool follows = !follower_.empty() && (own > 1 || (own == 1 && !commands[0].params.empty()));
+  if (follows) commands.push_back({follower_, {}});
   if (rows) rows = co_await send(std::move(commands), cancellation);
+  if (follows && rows) {
+    followed_ = std::move(rows->back());
+    rows->pop_back();
+  } else if (follows && rows.error().command == own + 1) {
+    --rows.error().command;
+  }
   if (rows && catalog) postpone({{catalog->leave_schema(), {}}, [](Result<Rows>&) {}});
   if (!rows) {
     failed_ = rows.error();

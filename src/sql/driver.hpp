@@ -59,7 +59,16 @@ class DriverTransaction : public Transaction {
     std::function<void(Result<Rows>&)> done;
   };
   bool can_postpone() const { return !last_ && !failed_ && !finished_; }
-  void postpone(Last last) { last_ = std::move(last); }
+  void postpone(Last last) {
+    last_ = std::move(last);
+    followed_.reset();
+  }
+  // As follow_statements() and end_following() in last_statement.hpp.
+  void follow(std::string query) { follower_ = std::move(query); }
+  std::optional<Rows> end_following() {
+    follower_.clear();
+    return std::exchange(followed_, std::nullopt);
+  }
 
  private:
   friend class Driver;
@@ -79,6 +88,8 @@ class DriverTransaction : public Transaction {
   bool finished_ = false;
   std::optional<Error> failed_;
   std::optional<Last> last_;
+  std::string follower_;
+  std::optional<Rows> followed_;
 };
 
 class Driver : public Database {

@@ -80,6 +80,7 @@ class Confirmed final : public AsyncProcessor {
   bool takes_streams() const override { return steps_.takes_streams(); }
   async<> run(Batch& batch, Scope& scope) override {
     const uint64_t uses = sharing_.uses();
+    if (batch.size() > 1) sharing_.watch_tables(batch.front());
     co_await steps_.run(batch, scope);
     if (batch.size() == 1 && uses == sharing_.uses()) co_return;
     if (std::ranges::any_of(batch, &Exchange::failed) || batch.front().unit->rollback_only())

@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "spi/forwarding.hpp"
 #include "sql/dialect/catalog.hpp"
+#include "sql/last_statement.hpp"
 
 namespace drom {
 
@@ -41,20 +42,37 @@ async<bool> SharingCheck::allows(const Scope& scope) {
         "messages do not share the transaction of the block with `batch`, because " + obstacle);
   allowed = obstacle.empty();
   Exchange alone;
-  if (allowed && links_->wanted && all_.changes) co_await note_links(alone, scope);
+  if (allowed && links_->wanted && all_.changes) {
+    const Result<std::string> newest = co_await newest_trigger(alone);
+    newest_trigger_ = newest ? *newest : "";
+    co_await note_links(alone, scope);
+  }
   co_return allowed;
 }
 
-async<Result<void>> SharingCheck::confirm_tables(Exchange& exchange, const Scope& scope) {
+void SharingCheck::watch_tables(Exchange& exchange) const {
+  if (const auto& query = sql::Syntax::of(all_.changes->dialect()).catalog.newest_trigger)
+    sql::follow_statements(exchange, *all_.changes, query());
+}
+
+async<Result<std::string>> SharingCheck::newest_trigger(Exchange& exchange) const {
   const auto& query = sql::Syntax::of(all_.changes->dialect()).catalog.newest_trigger;
-  std::string newest;
-  if (query) {
-    const Result<sql::Rows> rows = co_await sql::execute(exchange, *all_.changes, query(), List());
-    if (!rows) co_return rows.error();
-    newest = "#" + rows->rows.at(0).at(0).to_text();
+  if (!query) co_return std::string();
+  std::optional<sql::Rows> rows;
+  if (exchange.unit) rows = sql::end_following(exchange, *all_.changes);
+  if (!rows) {
+    Result<sql::Rows> asked = co_await sql::execute(exchange, *all_.changes, query(), List());
+    if (!asked) co_return asked.error();
+    rows = std::move(*asked);
   }
-  if (!query || newest != newest_trigger_) co_await note_links(exchange, scope);
-  newest_trigger_ = std::move(newest);
+  co_return "#" + rows->rows.at(0).at(0).to_text();
+}
+
+async<Result<void>> SharingCheck::confirm_tables(Exchange& exchange, const Scope& scope) {
+  Result<std::string> newest = co_await newest_trigger(exchange);
+  if (!newest) co_return newest.error();
+  if (newest->empty() || *newest != newest_trigger_) co_await note_links(exchange, scope);
+  newest_trigger_ = std::move(*newest);
   if (!links_->reach_own_tables) co_return Result<void>();
   Error out(ErrorKind::transient, "the statements have to run in another order, because " + link_);
   out.blame = Blame::nobody;

@@ -20,6 +20,8 @@ class SharingCheck {
   async<bool> allows(const Scope& scope);
   // True if the order of statements can rest on tables without a trigger.
   bool trusts_tables() const { return needs_links() && all_.changes && !links_->reach_own_tables; }
+  // Before such statements, it saves confirm_tables() a round trip.
+  void watch_tables(Exchange& exchange) const;
   // Call it after such statements, whose locks keep a new trigger out until the commit. An error means
   // that they have to run again.
   async<Result<void>> confirm_tables(Exchange& exchange, const Scope& scope);
@@ -30,6 +32,8 @@ class SharingCheck {
  private:
   // Empty if there is none.
   async<Result<std::string>> find_obstacle() const;
+  // Changes with each new trigger. Empty if the database cannot tell.
+  async<Result<std::string>> newest_trigger(Exchange& exchange) const;
   async<> note_links(Exchange& exchange, const Scope& scope);
 
   sql::TableUse all_;  // of all statements; its names are the written tables
