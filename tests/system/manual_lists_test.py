@@ -76,7 +76,7 @@ class Settings(unittest.TestCase):
     # Headers and properties of messages, attributes of spans, names at brokers, and a file.
     OTHER = """EvaluationAborted aliases attempt batch bodyForm callId caught claims column columnTypes contentEncoding data_source
         endpoint envelope error eventId event_id event_type exact failed_at file. format. forwardsAll header headerTypes heartbeat
-        deliveryId holdsNoKey leases replay
+        deliveryId firstKey holdsNoKey leases replay
         keptMethod key keyless laterPart letter letterRoute letterSource local lookUp. members messageId outbox outcome partKey query
         received release repeats requestId route sagaResult sagaShared sagaVariables schema.json seda setHeaders sourceGroup steering.
         step subscription. target tenant threadName trace withoutEnvelope writtenMethod"""
