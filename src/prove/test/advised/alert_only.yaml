@@ -1,10 +1,11 @@
-# The handler tells of the error, and keeps nothing.
+# The handler tells of the error, keeps nothing, and ends the message.
 - onException:
     exception: [java.lang.Exception]
     handled: { constant: true }
     steps:
       - setBody: { constant: a charge has failed }
       - to: http://chat.invalid/alerts?httpMethod=PUT
+      - stop: {}
 - route:
     id: orders
     from:
