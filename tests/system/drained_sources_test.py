@@ -87,8 +87,8 @@ class Jobs(Case):
     def test_a_webhook_for_a_customer_that_waits_for_its_retry(self):
         self.begin()
         bean = f"{self.beans}- beans: [{{ name: hooks, type: drom.webhooks, properties: {{ allowPrivateAddresses: true }} }}]\n"
-        send = """- from: { uri: 'timer:a?delay=0&repeatCount=1', steps: [ setHeader: { name: customer, constant: %s }, setBody: { constant: '{}' },
-                                                   to: 'customer-webhooks:hooks?type=t' ] }\n"""
+        send = """- from: { uri: 'timer:a?delay=0&repeatCount=1', steps: [ setHeader: { name: customer, constant: %s },
+            setBody: { constant: '{}' }, to: 'customer-webhooks:hooks?type=t' ] }\n"""
         self.job(bean + send % "nobody")
         self.cluster.sql("INSERT INTO drom_hooks_endpoints (customer, id, url, secret) "
                          f"VALUES ('ada', 'one', 'http://127.0.0.1:{free_port()}/', 'whsec_{'A' * 32}')")

@@ -109,8 +109,9 @@ class RunLimits(unittest.TestCase):
             self.assertIn("drain: 2 done", self.run_job(DATABASE + routes, "--max-messages", "1"))
 
     def test_a_limit_of_messages_holds_for_stores_that_feed_each_other(self):
-        self.run_job(DATABASE + "- from: { uri: 'timer:a?delay=0', steps: [setBody: { constant: a }, to: 'outbox:a'] }\n", "--max-messages=1")
-        circle = "".join(f"- from: {{ uri: 'outbox:{one}', steps: [to: 'outbox:{other}?eventId=${{uuid}}'] }}\n" for one, other in ("ab", "ba"))
+        fill = "- from: { uri: 'timer:a?delay=0', steps: [setBody: { constant: a }, to: 'outbox:a'] }\n"
+        self.run_job(DATABASE + fill, "--max-messages=1")
+        circle = "".join(f"- from: {{ uri: 'outbox:{a}', steps: [to: 'outbox:{b}?eventId=${{uuid}}'] }}\n" for a, b in ("ab", "ba"))
         self.assertIn("it has taken its messages", self.run_job(DATABASE + circle, "--max-messages=5"))
 
     def test_events_behind_a_parked_one_are_work_that_is_left(self):

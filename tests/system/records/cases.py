@@ -76,7 +76,8 @@ class Cases(BrokerCase):
                 relay = [route("outbox:o", {"to": kafka.target})] * stored
                 drom = self.start(route(kafka.source("r") + BATCH, text, {"to": "outbox:o" if stored else kafka.target}), *relay)
                 kafka.send(STOCK)
-                self.assertEqual(drom.until(kafka.read, "the batch")[0][1].key.decode(), re.search(r"groupId=([^&]+)", kafka.source("r"))[1])
+                key = drom.until(kafka.read, "the batch")[0][1].key
+                self.assertEqual(key.decode(), re.search(r"groupId=([^&]+)", kafka.source("r"))[1])
                 drom.terminate()
 
     def test_a_step_replaces_all_values_of_a_header(self):
