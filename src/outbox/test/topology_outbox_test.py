@@ -22,7 +22,7 @@ CLAIMED = {"claim": ("outbox_claim", "mode=claim"), "copied": ("outbox_copied", 
 LOGGED = {"log": ("outbox_log_log", "mode=log"), "cdc": ("outbox_cdc_log", "mode=cdc"),
           "logcopied": ("outbox_logcopied_log", "mode=log&subscriber=billing")}
 TENANTS = {"schema": ("outbox_schema", "tenantQuery=SELECT current_schema()"),
-           "database": ("outbox_database", "tenantQuery=SELECT current_database()&tenantKind=database")}
+           "database": ("outbox_database", "tenantQuery=SELECT current_database()&tenantKind=database&tenantScope=keys")}
 
 
 class Receiver(HttpMock):
