@@ -4,7 +4,6 @@ import threading
 import time
 
 from private_network import Forwarder, connect, copy
-from rig import SLOWDOWN
 
 TEXT = "the-slow-one"
 
@@ -19,5 +18,5 @@ class SlowNetwork(Forwarder):
             while data := server.recv(65536):
                 if TEXT.encode() in data and not self.was_slow:
                     self.was_slow = True
-                    time.sleep(2.5 * SLOWDOWN)
+                    time.sleep(2.5)
                 request.sendall(data)

@@ -1,8 +1,10 @@
 """Only a known error kills a message: codes that no table has, from real servers, for all messages and for one.
 
 Arguments: the program `drom`, and tests. DROM_SEED draws other codes."""
+import contextlib
 import os
 import random
+import sqlite3
 import sys
 import tempfile
 import unittest
@@ -85,7 +87,8 @@ class AllDrivers:
 
     def test_an_event_that_fails_while_others_pass_is_given_up(self):
         self.bad_ones("outbox", FAST, ["a-bad", "a-2", "b-1", "c-1"])
-        self.assertIn(self.errors(), (2, 3))  # a failure counts once another event has passed
+        with contextlib.closing(sqlite3.connect(f"{self.folder}/state.db")) as state:
+            self.assertEqual(state.execute("SELECT attempts FROM outbox_work WHERE status = 'dead'").fetchall(), [(2,)])
 
     def test_two_bad_events_are_given_up_after_one_has_passed(self):
         self.bad_ones("outbox", FAST, ["a-bad", "b-bad", "c-1", "a-2", "b-2"])
