@@ -169,16 +169,20 @@ class Stream final : public Queue {
     Result<Reply> reply = co_await touch("IDLE");
     if (reply) reply = co_await writer_->command(o_.key, "XINFO", "GROUPS", o_.key);
     if (!reply) co_return reply.error();
-    note_lag(*reply);
+    state_->lag.reset();
+    for (const Reply& group : reply->items)
+      if (group.field("name").text == o_.group && !group.field("lag").is_nil())
+        state_->lag = group.field("lag").integer + group.field("pending").integer;
     if (!o_.trim || reply->items.empty()) co_return Result<void>();
     co_return co_await trim(*reply);
   }
 
   // Redis 6 reports no lag, nor do later versions after some deletes.
   async<Result<void>> measure() override {
+    const Result<void> renewed = co_await renew(unsettled());
+    if (!renewed || state_->lag) co_return renewed;
     const Result<Reply> groups = co_await writer_->command(o_.key, "XINFO", "GROUPS", o_.key);
     if (!groups) co_return groups.error();
-    note_lag(*groups);
     for (const Reply& group : groups->items) {
       if (group.field("name").text != o_.group || group.field("pending").integer > 0) continue;
       const std::string after = "(" + std::string(group.field("last-delivered-id").text);
@@ -197,13 +201,6 @@ class Stream final : public Queue {
   }
 
  private:
-  void note_lag(const Reply& groups) {
-    state_->lag.reset();
-    for (const Reply& group : groups.items)
-      if (group.field("name").text == o_.group && !group.field("lag").is_nil())
-        state_->lag = group.field("lag").integer + group.field("pending").integer;
-  }
-
   milliseconds block_time() const {
     return gate_.waiting() > 0 ? std::min(kGatePeriod, o_.period()) : o_.period();
   }
