@@ -159,7 +159,7 @@ void add_run(CLI::App& app, int& exit_code) {
        {std::tuple{"--max-idle-seconds", "maxIdleSeconds",
                    "Ends when no message has succeeded for so long"},
         {"--max-messages", "maxMessages",
-         "Ends after so many messages, and what these have stored"},
+         "Ends when so many messages are done, with the work that they have stored"},
         {"--max-seconds", "maxSeconds", "Ends after so long"}})
     verb->add_option(flag, options->limits[name], help)
         ->check(CLI::Range(0, 1'000'000'000))
